@@ -281,12 +281,13 @@ class Authorization:
             if since_ms >= 0:  # the driver has called the start off
                 return (tag.driver_id, False) if since_ms < _SAME_CAR_MS else None
         was_offline = tag.started_ms < self.connected_ms
+        is_in_time = first.began_ms < tag.started_ms + _CALLED_OFF_MS
         if last is not None and last.driver_id != tag.driver_id and last.started_ms >= tag.started_ms:
-            came_after_reconnection = last.started_ms >= self.connected_ms and not self.may_be_backlog(first.began_ms)
-            if not was_offline or came_after_reconnection:
+            # No station keeps a start for longer, so a later time is that of a backlog, from a clock that is ahead.
+            began_online = is_in_time and not self.may_be_backlog(first.began_ms)
+            if not was_offline or (began_online and last.started_ms >= self.connected_ms):
                 return None  # the station has kept the start, and the car is probably that of the driver who came next
         # The node has given the start up. That was wrong if the station was offline, and only then may the charge go on.
-        is_in_time = first.began_ms < tag.started_ms + _CALLED_OFF_MS
         if was_offline and (is_in_time or self.may_be_backlog(first.began_ms)):
             return tag.driver_id, True
         may_be_ahead = was_offline and self.may_be_backlog(0)  # the station's clock

@@ -114,7 +114,10 @@ def test_a_reservation_and_its_start_have_the_same_one(tmp_path: Path, version: 
 
 @both_versions
 @pytest.mark.parametrize("ahead_s", [0, -7_200, 7_200, 86_400])
-def test_a_charge_that_is_reported_hours_late_is_its_drivers(tmp_path: Path, version: Version, ahead_s: int) -> None:
+@pytest.mark.parametrize("has_next_left", [False, True])
+def test_a_charge_that_is_reported_hours_late_is_its_drivers(
+    tmp_path: Path, version: Version, ahead_s: int, has_next_left: bool
+) -> None:
     """Whatever the station's clock says, and although another driver has started by app meanwhile."""
 
     async def story(place: VirtualSite) -> None:
@@ -125,7 +128,9 @@ def test_a_charge_that_is_reported_hours_late_is_its_drivers(tmp_path: Path, ver
         await sleep(18_000)
         await place.restart()
         box.connect()
-        await place.ask(PlugIn("rui"))
+        following = await place.ask(PlugIn("rui"))
+        if has_next_left:
+            await place.ask(Stop(following["id"]))
         await box.begin(tag, ago_s=17_970 - ahead_s)
         await box.end(9_000, ago_s=10_000 - ahead_s)
         assert await bill(place, box) == ("bia", 8_000)
