@@ -99,7 +99,9 @@ async def charge_in_background(
 
     ``tell`` gets error messages, and ``on_online`` the id of each station that its node has accepted.
     """
-    await asyncio.gather(*(_run(plan, number, tell, on_online) for number, plan in enumerate(plans)))
+    stations = (_run(plan, number, tell, on_online) for number, plan in enumerate(plans))
+    # Without ``return_exceptions``, a cancellation would wait only for the station that ends first.
+    await asyncio.gather(*stations, return_exceptions=True)
 
 
 def dialect(number: int) -> type[Dialect16 | Dialect201]:
