@@ -26,7 +26,7 @@ from nodes.errors import ConfigError
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.util.http_headers import accepts_gzip, is_unmodified
 from nodes.util.redaction import redacted_url
-from nodes.web.modules import split_modules
+from nodes.web.modules import library_module, split_modules
 from nodes.web.tiles import OPENSTREETMAP, Tiles
 
 # routes
@@ -122,6 +122,9 @@ _CHARTS = "vendor/uplot.js"
 _CHARTS_SCRIPT = "vendor/uplot/uPlot.iife.min.js"
 """uPlot's script as included in reports, served as a module because the policy lets no page add a script element."""
 
+_JOINED_LIBRARIES = {"preact": "vendor/preact/preact.mjs", "preact/hooks": "vendor/preact/hooks.mjs"}
+"""The files of the libraries that a first visit needs, by the names under which modules import them."""
+
 _SCRIPT = "js/joined.js"
 _STYLE = "joined.css"
 """Paths of the joined modules of a first visit, and of the style sheets joined in the page's order.
@@ -176,6 +179,7 @@ def site(broker: str | None = None, api: str = "./", tiles: Tiles | None = OPENS
         for name, body in bodies.items()
         if name.startswith("js/")
     }
+    scripts |= {name: library_module(bodies.pop(path).decode()) for name, path in _JOINED_LIBRARIES.items()}
     for name, source in split_modules(scripts, Path(_ENTRY).stem, Path(_SCRIPT).stem).items():
         bodies[f"js/{name}.js"] = source.encode()
     bodies[_STYLE] = b"".join(bodies[name] for name in re.findall(r'"static/([\w.]+\.css)"', page))

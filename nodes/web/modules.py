@@ -1,7 +1,7 @@
 """Joins ES modules into a single module, so that a browser needs a single request instead of a request per module.
 
 Every module becomes a function that returns the module's exports. Supported are the forms used by the web client: named
-imports by relative paths, and ``export`` before a declaration. Whole-line comments are left out, so no template literal
+imports by relative paths or by a library's name, and ``export`` before a declaration. Whole-line comments are left out, so no template literal
 may have a line that looks like a comment.
 
 A module reached only by ``import()`` stays a separate file, and imports from the joined module.
@@ -13,17 +13,19 @@ from collections.abc import Mapping
 from functools import partial
 from graphlib import CycleError, TopologicalSorter
 
-_IMPORT = re.compile(r'^import (?:\{([^}]*)\} from )?"(\.[\w./-]+)\.js";$', re.MULTILINE)
+_IMPORT = re.compile(r'^import (?:\{([^}]*)\} from )?"([\w./-]+)";$', re.MULTILINE)
 _DYNAMIC_IMPORT = re.compile(r'(?<=\bimport\(")\.[\w./-]+(?=\.js")')
 _EXPORT = re.compile(r"^export (?=(?:async )?(?:function|class|const) ([\w$]+))", re.MULTILINE)
 _COMMENT = re.compile(r"^ *(?://.*|/\*\*(?:(?!\*/)[\s\S])*\*/)\n", re.MULTILINE)
+_MINIFIED_IMPORT = re.compile(r'\Aimport(\{[^}]*\})from("[\w/-]+");')
+_MINIFIED_EXPORTS = re.compile(r"export\{([^}]*)\};\n//# sourceMappingURL=.*\s*\Z")
 _OTHER_FORM = re.compile(r"^(?:import|export)\b(?! *\().*", re.MULTILINE)
 
 
 def join_modules(modules: Mapping[str, str], entry: str) -> str:
     """Return the module ``entry`` joined with all its imports, to be served from the folder of ``entry``.
 
-    ``modules`` are the sources by path without ``.js``, such as ``core/dom``. Raises ``ValueError`` for an unsupported
+    ``modules`` are the sources by path without ``.js``, such as ``core/api``. Raises ``ValueError`` for an unsupported
     form and for circular imports: functions could not see later exports.
     """
     imports = _imports(modules, entry)
@@ -55,6 +57,15 @@ def split_modules(modules: Mapping[str, str], entry: str, joined_name: str) -> d
     }
     exports = f"export {{ {', '.join(map(_variable, sorted(joined)))} }};\n"
     return later | {joined_name: join_modules(modules, entry) + exports}
+
+
+def library_module(minified: str) -> str:
+    """Return a library's minified module for joining: its import has the supported form, and it returns its exports."""
+    source = _MINIFIED_IMPORT.sub(r"import \1 from \2;\n", minified)
+    exports = _MINIFIED_EXPORTS.search(source)
+    assert exports is not None, "the library has no list of exports at its end"
+    pairs = (export.split(" as ") for export in exports[1].split(","))
+    return source[: exports.start()] + f"\nreturn {{ {', '.join(f'{name}: {local}' for local, name in pairs)} }};\n"
 
 
 def _imports(modules: Mapping[str, str], entry: str) -> dict[str, list[str]]:
@@ -91,10 +102,12 @@ def _variable(name: str) -> str:
 
 
 def _resolve(importer: str, path: str) -> str:
-    """Resolve a relative import: ``../core/dom`` in ``driver/trip`` is ``core/dom``."""
-    return posixpath.normpath(posixpath.join(posixpath.dirname(importer), path))
+    """Resolve an import: ``../core/api.js`` in ``driver/trip`` is ``core/api``. A library's name stays as it is."""
+    if not path.startswith("."):
+        return path
+    return posixpath.normpath(posixpath.join(posixpath.dirname(importer), path)).removesuffix(".js")
 
 
 def _relative(importer: str, name: str) -> str:
-    """Return the relative path for an import: ``core/dom`` from ``driver/trip`` is ``../core/dom``."""
+    """Return the relative path for an import: ``core/api`` from ``driver/trip`` is ``../core/api``."""
     return ("../" * importer.count("/") or "./") + name

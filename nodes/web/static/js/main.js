@@ -1,118 +1,103 @@
-// Entry point: routes the URL's fragment to a view, and starts the stores and the event stream.
+// Entry point: draws the view of the address, and starts what keeps the store up to date.
 
-import { followBroker } from "./core/broker.js";
+import { h, render } from "preact";
+import { followBroker, onBroker } from "./core/broker.js";
 import { onConnection } from "./core/connection.js";
-import { setChildren } from "./core/dom.js";
 import { followEvents, retryNow } from "./core/event_stream.js";
-import { loadTexts, t } from "./core/i18n.js";
+import { language, loadTexts, t } from "./core/i18n.js";
 import { authenticate, identity, isOperator, onIdentity } from "./core/identity.js";
-import { lazyView } from "./core/lazy_view.js";
-import { stopRequests } from "./core/outbox.js";
-import { followPoints, refreshPoints, searchFor } from "./core/point_store.js";
-import { followBookings } from "./driver/bookings.js";
+import { onOutbox, stopRequests } from "./core/outbox.js";
+import { followPoints, onPoints, refreshPoints, searchFor } from "./core/point_store.js";
+import { followResponses } from "./core/responses.js";
+import { onRedraw, redraw } from "./core/store.js";
+import { focusHeading, LazyView } from "./core/ui/lazy_view.js";
+import { legacyView } from "./core/ui/legacy.js";
+import { followBookings, onBookings } from "./driver/bookings.js";
 import { bookingsView } from "./driver/bookings_view.js";
 import { mapPage } from "./driver/points/map_page.js";
-import { pageLayout } from "./page_layout.js";
+import { PageLayout } from "./page_layout.js";
 import { followRequests } from "./request_strip.js";
+import { readRoute } from "./route.js";
 
-/** Views that a first visit doesn't load: the link that is marked for each, and its module. */
+const MAP_VIEWS = ["", "point", "trip"];
+/** The views that a first visit doesn't load. */
 const LAZY_VIEWS = {
-  receipt: { link: "mine", load: () => import("./driver/billing/receipt_view.js") },
-  charges: { link: "mine", load: () => import("./driver/billing/my_charges_page.js") },
-  invite: { link: "", load: () => import("./driver/invite_page.js") },
-  operator: { link: "operator", load: () => import("./operator/frame.js") },
+  receipt: () => import("./driver/billing/receipt_view.js"),
+  charges: () => import("./driver/billing/my_charges_page.js"),
+  invite: () => import("./driver/invite_page.js"),
+  operator: () => import("./operator/frame.js"),
 };
+/** The link of the navigation that is marked for a view, unless the view has its own. */
+const MARKED_LINKS = { point: "", invite: "", receipt: "mine", charges: "mine" };
 
 const app = document.getElementById("app");
-let layout = null;
-let map = null;
-let endView = () => {};
-let shownRoute = null; // as text
-const scrolled = new Map(); // how far each view was scrolled, by route
+const scrolled = new Map(); // how far each route's view was scrolled
+let route = readRoute();
+let visit = 0; // counts the changes of the address; a view that has it as its key begins anew with each
 history.scrollRestoration = "manual"; // browsers would scroll before the view is drawn
 
-/** Decode a part of the fragment; an invalid one, such as a truncated URL has, becomes empty. */
-function decoded(part) {
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    return "";
-  }
+const markedLink = () => MARKED_LINKS[route.view] ?? route.view;
+
+const BookingsPage = legacyView(bookingsView);
+const maps = {};
+const MapPage = legacyView((place) => {
+  maps[language()] ??= mapPage();
+  place.append(maps[language()].element);
+  maps[language()].show(route.view, route.id);
+  return () => maps[language()]?.show("", null);
+});
+
+function MainView() {
+  const { view, ...props } = route;
+  if (MAP_VIEWS.includes(view)) return h(MapPage, { key: visit, view, visit, ...props });
+  if (view === "mine") return h(BookingsPage, { key: visit });
+  const key = view === "operator" ? view : visit; // the operator's navigation stays while its pages change
+  return h(LazyView, { key, load: LAZY_VIEWS[view], visit, argument: view === "receipt" ? props.id : null, ...props });
 }
 
-/**
- * Parse the fragment into a view and its argument: `#/point/server1.centro-01` -> ["point", "server1.centro-01"].
- * @returns {[string, any]}
- */
-function route() {
-  const [path, search = ""] = location.hash.replace(/^#\/?/, "").split(/\?(.*)/);
-  const [view, ...parts] = path.split("/").map(decoded);
-  const [id = ""] = parts;
-  const query = Object.fromEntries(new URLSearchParams(search));
-  if (view === "point" && /^[a-z0-9-]+\.[a-z0-9-]+$/.test(id)) return ["point", id];
-  if (view === "mine" || view === "trip") return [view, null];
-  if (view === "receipt" && /^[a-z0-9-]+\.[a-z0-9.-]+$/.test(id)) return [view, id];
-  if (view === "charges" || view === "invite") return [view, { id: parts.join("/") || null, query }];
-  if (view === "operator" && isOperator()) return [view, { parts, query }];
-  return ["", null];
+function draw() {
+  render(h(PageLayout, { view: route.view, markedLink: markedLink() }, h(MainView, { key: language() })), app);
 }
 
 /** The elements that scroll: the document on phones; on wide screens the page, or the panel beside the map. */
-const scrollers = () => [document.scrollingElement, layout.main, map.panel];
+const scrollers = () => [document.scrollingElement, ...document.querySelectorAll("main, .panel")];
 
 /** Scroll to where the user left this view; a point that is opened anew begins at its top. */
-function restoreScroll(view) {
+function restoreScroll() {
   const isNew = history.state === null;
   if (isNew) history.replaceState({}, "");
-  const tops = (isNew && view === "point" ? null : scrolled.get(shownRoute)) ?? [0, 0, 0];
-  for (const [at, element] of scrollers().entries()) element.scrollTop = tops[at];
+  const tops = isNew && route.view === "point" ? null : scrolled.get(JSON.stringify(route));
+  for (const [at, element] of scrollers().entries()) element.scrollTop = tops?.[at] ?? 0;
 }
 
-/** End the present view with its requests, and remember how far it was scrolled. */
-function leave() {
+function showRoute() {
+  const title = route.view === "point" ? route.id : t(`nav.${markedLink() || "map"}`); // a view may know a better one
+  document.title = `${title} · Recarga`;
+  if (!MAP_VIEWS.includes(route.view)) searchFor({});
+  draw();
+  restoreScroll();
+}
+
+/** End the present view with its requests, and show the view of the new address. */
+function followAddress() {
+  const left = JSON.stringify(route);
   stopRequests();
-  endView();
-  endView = () => {};
-  if (shownRoute !== null)
-    scrolled.set(
-      shownRoute,
-      scrollers().map(({ scrollTop }) => scrollTop),
-    );
-  shownRoute = null;
-}
-
-function show() {
-  const [view, id] = route();
-  const next = JSON.stringify([view, id]);
-  const isSwitch = shownRoute !== null && shownRoute !== next;
-  leave();
-  shownRoute = next;
-  const lazy = LAZY_VIEWS[view];
-  layout.setCurrent(view === "point" ? "" : (lazy?.link ?? view));
-  document.title = `${view === "point" ? id : t(`nav.${(lazy?.link ?? view) || "map"}`)} · Recarga`; // the point's view knows its name
-  const hasMap = ["", "point", "trip"].includes(view);
-  if (!hasMap) searchFor({});
-  if (hasMap) {
-    if (layout.main.firstChild !== map.element) setChildren(layout.main, map.element);
-    map.show(view, id);
-  } else if (lazy !== undefined) endView = lazyView(setChildren(layout.main), lazy.load, id);
-  else endView = bookingsView(setChildren(layout.main));
-  if (isSwitch) layout.main.querySelector("h1")?.focus({ preventScroll: true });
-  restoreScroll(view);
-}
-
-function build() {
-  leave();
-  map?.end();
-  layout?.end();
-  layout = pageLayout(app, { onLanguage: build });
-  map = mapPage();
-  show();
+  scrolled.set(
+    left,
+    scrollers().map(({ scrollTop }) => scrollTop),
+  );
+  route = readRoute();
+  visit += 1;
+  showRoute();
+  if (left !== JSON.stringify(route)) focusHeading();
 }
 
 await loadTexts("first_visit");
-addEventListener("hashchange", show);
-build();
+addEventListener("hashchange", followAddress);
+onRedraw(draw);
+for (const onChange of [onPoints, onBookings, onOutbox, onIdentity, onConnection, onBroker]) onChange(redraw);
+followResponses();
+showRoute();
 followPoints();
 followBroker();
 followBookings();
@@ -134,8 +119,8 @@ async function begin() {
   }
 }
 // An invitation's page signs in by itself, and the sign-in dialog would cover it. So it has a page load of its own.
-const isInvitation = route()[0] === "invite";
-addEventListener("hashchange", () => (isInvitation || route()[0] === "invite") && location.reload());
+const isInvitation = readRoute().view === "invite";
+addEventListener("hashchange", () => (isInvitation || readRoute().view === "invite") && location.reload());
 if (!isInvitation) {
   onConnection(({ state }) => state === "live" && !isAuthenticated && begin());
   await begin();

@@ -1,15 +1,15 @@
 // Strip on every page: slow requests, a notice for each request without a response, and responses that came late.
 
+import { h } from "preact";
 import { Problem, Unreachable } from "./core/api.js";
-import { confirm } from "./core/dialog.js";
-import { actionButton, buttonRow, h, keyed, needsRedraw, setChildren, setText } from "./core/dom.js";
-import { emitter } from "./core/emitter.js";
 import { windowText } from "./core/format.js";
 import { t } from "./core/i18n.js";
 import { identity, onIdentity } from "./core/identity.js";
 import {
+  closeNotice,
   dismiss,
   foundEffects,
+  hasTakenEffect,
   isOpen,
   onOutbox,
   openRequests,
@@ -18,12 +18,16 @@ import {
   unconfirmedRequests,
 } from "./core/outbox.js";
 import { nameOfPoint, zoneAt } from "./core/point_store.js";
-import { explainFailure } from "./core/problems.js";
+import { explainFailure, explainUnconfirmed } from "./core/problems.js";
 import { cancellationOf, describeRequest, kindOf, subjectOf, tripCancellations } from "./core/request_kinds.js";
 import { now } from "./core/server_time.js";
+import { redraw } from "./core/store.js";
 import { toast } from "./core/toast.js";
+import { confirm } from "./core/ui/dialog.js";
+import { actionButton, buttonLink, buttonRow } from "./core/ui/elements.js";
+import { useClock } from "./core/ui/hooks.js";
+import { noticeBar } from "./core/ui/icons.js";
 import { refreshBookings } from "./driver/bookings.js";
-import { noticeBar } from "./driver/notices.js";
 import { placeName, wantedTime } from "./driver/waiting.js";
 
 const QUICK_MS = 1_000; // a request that is answered sooner isn't listed, so that the page doesn't jump
@@ -33,7 +37,6 @@ const CHECK_OLD_MS = 30_000;
 
 const lateFailures = new Set(); // entries whose views had stopped waiting; each stays until the user closes it
 const nextChecksMs = new Map(); // by key; Infinity while a check is under way
-const changed = emitter();
 
 /** Start to follow the outbox's requests. */
 export function followRequests() {
@@ -43,14 +46,9 @@ export function followRequests() {
     if (entry.isLate && entry.state === "done") toast(lineOf(entry));
     else if (entry.isLate) lateFailures.add(entry);
     else if (entry.state === "unsent") toast(lineOf(entry), "bad");
-    changed.emit();
   });
   onIdentity(() => lateFailures.clear());
-  setInterval(() => {
-    if (document.hidden) return;
-    if (identity.isRead) unconfirmedRequests().forEach(check);
-    changed.emit();
-  }, QUICK_MS / 2);
+  setInterval(() => !document.hidden && identity.isRead && unconfirmedRequests().forEach(check), QUICK_MS / 2);
 }
 
 /** Ask an unconfirmed request's node for the request's effects, if that is due. This only reads. */
@@ -64,6 +62,7 @@ async function check(request) {
     const found = await effects(request);
     if (found.length !== foundEffects.get(key)?.length) refreshBookings();
     foundEffects.set(key, found);
+    redraw();
   } catch (error) {
     if (!(error instanceof Problem || error instanceof Unreachable)) throw error;
   }
@@ -78,11 +77,8 @@ function newsOf(request) {
   if (isOpen(request)) return t("outbox.open");
   if (request.state === "done") return t(request.answer?.status === "WAITING" ? "outbox.in_line" : "outbox.done");
   if (request.state === "refused" || request.state === "unsent") return explainFailure(request);
-  const subject = subjectOf(request);
+  if (!hasTakenEffect(request) || subjectOf(request) !== "booking") return explainUnconfirmed(request);
   const found = foundEffects.get(request.key);
-  if (found === undefined) return t(`outbox.maybe.${subject}`);
-  if (found.length === 0) return t(`outbox.none.${subject}`);
-  if (subject !== "booking") return t(`outbox.found.${subject}`);
   return t("outbox.found.booking", { n: found.length, first: describeBooking(found[0]) });
 }
 
@@ -110,45 +106,36 @@ async function cancelFound(request) {
     if (entry.state !== "done") return;
   }
   toast(t("reservation.CANCELED"));
-  close(request);
+  dismiss(request);
   refreshBookings();
 }
 
 function close(request) {
-  if (!lateFailures.delete(request)) dismiss(request);
-  changed.emit();
+  if (!lateFailures.delete(request)) closeNotice(request);
+  redraw();
 }
 
 function buttonsOf(request) {
   if (isOpen(request)) return actionButton(t("outbox.stop"), () => stop(request));
-  const closing = (label) => actionButton(t(label), () => close(request));
-  const isFound = foundEffects.get(request.key)?.length > 0 && !lateFailures.has(request);
-  if (isFound && subjectOf(request) === "booking")
-    return [actionButton(t("mine.cancel"), () => cancelFound(request)), closing("outbox.keep")];
-  const isCharging = isFound && subjectOf(request) === "charge";
-  return [isCharging && h("a", { class: "button", href: "#/mine" }, t("booking.see")), closing("close")];
+  const closing = (label) => actionButton(t(label), () => close(request), { key: label });
+  const found = hasTakenEffect(request) && !lateFailures.has(request) && subjectOf(request);
+  if (found === "booking") return [actionButton(t("mine.cancel"), () => cancelFound(request)), closing("outbox.keep")];
+  return [found === "charge" && buttonLink("#/mine", t("booking.see")), closing("close")];
 }
 
-/** Return `{element, end}`. */
-export function requestStrip() {
-  const element = h("div", { class: "requests" });
-  const newRow = () => noticeBar("", "clock", h("p", {}), buttonRow());
+const RequestNotice = ({ request }) =>
+  noticeBar(isOpen(request) ? "pending" : "", "clock", lineOf(request), buttonRow(buttonsOf(request)));
 
-  function fillRow(row, request) {
-    const [, text, buttons] = row.children;
-    row.hidden = false;
-    row.classList.toggle("pending", isOpen(request));
-    setText(text, lineOf(request));
-    if (needsRedraw(buttons, newsOf(request))) setChildren(buttons, buttonsOf(request));
-  }
-
-  function draw() {
-    const slow = openRequests().filter(({ madeMs }) => now() > madeMs + QUICK_MS);
-    const requests = [...slow, ...lateFailures, ...unconfirmedRequests().toReversed()];
-    const rowKey = (request) => `${request.key} ${isOpen(request)} ${lateFailures.has(request)}`;
-    keyed(element, requests, rowKey, newRow, fillRow);
-  }
-
-  draw();
-  return { element, end: changed.subscribe(draw) };
+/** The strip. A closed notice returns if its request takes effect after all. */
+export function RequestStrip() {
+  useClock(QUICK_MS / 2); // requests become slow, and other tabs store requests, without an event
+  const slow = openRequests().filter(({ madeMs }) => now() > madeMs + QUICK_MS);
+  const unconfirmed = unconfirmedRequests().filter((request) => !request.isHidden || hasTakenEffect(request));
+  const keyOf = (request) => `${request.key} ${isOpen(request)} ${lateFailures.has(request)}`;
+  const requests = [...slow, ...lateFailures, ...unconfirmed.toReversed()];
+  return h(
+    "div",
+    { class: "requests" },
+    requests.map((request) => h(RequestNotice, { key: keyOf(request), request })),
+  );
 }

@@ -1,6 +1,6 @@
 // HTTP client for the nodes' API.
 
-import { pageSetting } from "./dom.js";
+import { pageSetting } from "./page.js";
 import { syncClock } from "./server_time.js";
 import { toast } from "./toast.js";
 
@@ -50,11 +50,13 @@ let onUnauthenticated = null;
 let onForbidden = () => {};
 let onMissing = (_node) => {};
 let onUnconfirmed = (_method, _path) => {};
+let onChangeSent = () => {};
 
 /**
  * Set the hooks: `onUnreachable` after a request without a response; `onUnauthenticated` after a 401, whose promise
  * resolves when the user has signed in; `onForbidden` after a 403; `onMissing` with each node that, according to a
- * response, doesn't respond; `onUnconfirmed` with a change that has no idempotency key, and whose outcome is unknown.
+ * response, doesn't respond; `onUnconfirmed` with a change that has no idempotency key, and whose outcome is unknown;
+ * `onChangeSent` after every change, whatever its outcome.
  */
 export function install(hooks) {
   ({
@@ -63,6 +65,7 @@ export function install(hooks) {
     onForbidden = onForbidden,
     onMissing = onMissing,
     onUnconfirmed = onUnconfirmed,
+    onChangeSent = onChangeSent,
   } = hooks);
 }
 
@@ -75,14 +78,16 @@ export function install(hooks) {
  * @param {{body?: object, key?: string, headers?: object, timeoutMs?: number, signsIn?: boolean, mayRepeat?: () => boolean}} [options]
  */
 export async function call(method, path, options = {}) {
+  const { body, key, signsIn = true } = options;
+  const isChange = method !== "GET" && signsIn && !path.includes("/preview") && !("preview" in (body ?? {}));
   try {
     return await exchange(method, path, options);
   } catch (error) {
-    const { body, key, signsIn = true } = options;
-    const isChange = method !== "GET" && signsIn && !path.includes("/preview") && !("preview" in (body ?? {}));
     const isOpen = error instanceof Unreachable || error.body?.outcome === "unknown";
     if (isChange && isOpen && key === undefined) onUnconfirmed(method, path);
     throw error;
+  } finally {
+    if (isChange) onChangeSent();
   }
 }
 

@@ -2,8 +2,8 @@
 // shows the points' statuses even if no node responds. Reservations never depend on it.
 
 import { backoff } from "./backoff.js";
-import { pageSetting } from "./dom.js";
 import { emitter } from "./emitter.js";
+import { pageSetting } from "./page.js";
 import { isLocal, onScope } from "./scope.js";
 import { now } from "./server_time.js";
 

@@ -1,6 +1,6 @@
 // Translations. The server sends each part of texts/en.json and texts/pt.json as a file of its own.
 
-import { staticUrl } from "./dom.js";
+import { staticUrl } from "./page.js";
 import { change } from "./settings.js";
 
 const LANGUAGES = { en: {}, "pt-BR": {} }; // the texts that have been loaded
@@ -19,7 +19,7 @@ export async function loadTexts(part, tag = language()) {
 /** Return the page's language as a BCP 47 tag. */
 export const language = () => (document.documentElement.lang in LANGUAGES ? document.documentElement.lang : "en");
 
-/** Switch to the other language. The caller has to build the page again. Throws as `loadTexts` does. */
+/** Switch to the other language. The caller has to draw the page again. Throws as `loadTexts` does. */
 export async function switchLanguage() {
   const other = language() === "en" ? "pt-BR" : "en";
   await Promise.all([loadTexts("first_visit", other), loadTexts("later", other)]);

@@ -5,18 +5,20 @@
 // stopped before, it ends as `unsent` if no attempt can have had an effect, and otherwise as `unconfirmed`.
 //
 // The browser stores a request from its press until its outcome is known or the user dismisses it. A stored request is
-// only shown, and never sent.
+// only shown, and never sent. A booking or a charge may still appear after its notice was closed, so such a request stays
+// hidden in the storage for a day.
 
 import { call, install, Problem, retryAfterMs, Unreachable } from "./api.js";
 import { backoff, pause } from "./backoff.js";
 import { onConnection } from "./connection.js";
 import { emitter } from "./emitter.js";
 import { callIfUnchanged } from "./if_unchanged.js";
-import { kindOf } from "./request_kinds.js";
+import { kindOf, subjectOf } from "./request_kinds.js";
 import { now } from "./server_time.js";
 import { isCurrent, keepOwn, recallOwn } from "./user_data.js";
 
 const REPEAT_MS = 30_000; // later the user may have left the point, or have booked elsewhere
+const WATCH_MS = 86_400_000;
 const STORED = "outbox";
 
 const open = new Set();
@@ -27,13 +29,16 @@ let checkUser = async () => {};
 /** What nodes have last listed as the effects of unconfirmed requests, by key. */
 export const foundEffects = new Map();
 
+/** Whether a node has listed an effect of an unconfirmed request. */
+export const hasTakenEffect = ({ key }) => foundEffects.get(key)?.length > 0;
+
 /** Set the check that precedes each repetition of a request: the browser may have signed in as somebody else meanwhile. */
 export function beforeRepeating(check) {
   checkUser = check;
 }
 
 /** Whether the user has requests without a response, in this tab or in another. */
-export const hasOpenRequests = () => storedRequests().length > 0;
+export const hasOpenRequests = () => storedRequests().some(({ isHidden }) => !isHidden);
 
 /**
  * Call `listener` with an entry whenever it changes: `{key, kind, method, path, body, state, tries, answer, problem,
@@ -112,6 +117,13 @@ export function stopRequests() {
 /** Delete a stored request. */
 export function dismiss({ key }) {
   keepRequests(storedRequests().filter((other) => other.key !== key));
+}
+
+/** Close a stored request's notice. If a booking or a charge may still appear, the request is only hidden. */
+export function closeNotice(request) {
+  if (subjectOf(request) === "change" || hasTakenEffect(request)) dismiss(request);
+  else
+    keepRequests(storedRequests().map((other) => (other.key === request.key ? { ...other, isHidden: true } : other)));
 }
 
 /** Stop and delete all requests, because the page goes on for another user. */
@@ -194,7 +206,8 @@ function finish(entry, state) {
   changed.emit(entry);
 }
 
-const storedRequests = () => recallOwn(STORED, lastStored);
+const storedRequests = () =>
+  recallOwn(STORED, lastStored).filter(({ isHidden, madeMs }) => !isHidden || now() < madeMs + WATCH_MS);
 
 function keepRequests(requests) {
   lastStored = requests;

@@ -1,5 +1,5 @@
-// Store of the charging points: all, or those of the page's scope. It is filled from the API and updated by events; the
-// newest version of a point wins.
+// The charging points in the store: all, or those of the page's scope. They are read from the API and updated by events;
+// the newest version of a point wins.
 
 import { get, query } from "./api.js";
 import { broker, isConfirmed, onBroker, onPointHeard } from "./broker.js";
@@ -14,6 +14,7 @@ import { matches } from "./point_text.js";
 import { isLocal, onScope } from "./scope.js";
 import { now } from "./server_time.js";
 import { withShownStatus } from "./status.js";
+import { store } from "./store.js";
 import { zoneOf } from "./zones.js";
 
 const PAGE = 1_000;
@@ -27,9 +28,9 @@ const SINGLE_READS_MAX = 12; // with more changed points, read the whole list
 const POLL_MS = 30_000; // windows begin and end without an event
 const POLL_PER_POINT_MS = 20;
 const CONFIRMATION_CHECK_MS = 5_000;
+const ANNOUNCE_MS = 100; // at least between two announcements, each of which draws the page
 
-const known = new Map();
-const retired = new Map(); // kept for their names in a driver's history
+const { points: known, retiredPoints: retired } = store;
 const companies = new Map();
 const changed = emitter();
 let changedIds = new Set();
@@ -39,6 +40,7 @@ let missingTimer = null;
 let announced = new Set();
 // biome-ignore lint/correctness/noUnusedVariables: `??=` reads it
 let frameTimer = null;
+let announcedMs = 0;
 let refreshing = null;
 let center = null; // of the points that are read, if not all are
 let search = {}; // the filters that these are to be read with
@@ -134,7 +136,7 @@ export function missingCompaniesText() {
   return names.length === 0 ? "" : t("list.missing", { companies: names.join(", ") });
 }
 
-/** Call `listener` with the set of changed ids, at most every 16 ms. */
+/** Call `listener` with the set of changed ids, at most ten times a second. */
 export const onPoints = changed.subscribe;
 
 /** Start to update the store. */
@@ -297,12 +299,15 @@ async function readChanged() {
 
 function announce(id) {
   if (id !== null) announced.add(id);
-  frameTimer ??= setTimeout(() => {
-    const ids = announced;
-    announced = new Set();
-    frameTimer = null;
-    changed.emit(ids);
-  }, 16);
+  frameTimer ??= setTimeout(emitAnnounced, announcedMs + ANNOUNCE_MS - performance.now());
+}
+
+function emitAnnounced() {
+  const ids = announced;
+  announced = new Set();
+  frameTimer = null;
+  announcedMs = performance.now();
+  changed.emit(ids);
 }
 
 function isOlder(a, b) {

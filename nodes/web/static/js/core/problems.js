@@ -4,6 +4,7 @@ import { Problem } from "./api.js";
 import { setText } from "./dom.js";
 import { duration, joinWords, moment, windowText } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
+import { foundEffects, hasTakenEffect } from "./outbox.js";
 import { zoneAt } from "./point_store.js";
 import { placeOf, subjectOf } from "./request_kinds.js";
 import { toast } from "./toast.js";
@@ -69,8 +70,16 @@ export function showRefusal(error, byPath, rest) {
 /** Return why a request of the outbox isn't done: it was refused, or it was stopped without a response. */
 export function explainFailure(entry) {
   if (entry.state === "refused") return explain(entry.problem, zoneAt(placeOf(entry)));
-  if (entry.state === "unconfirmed") return t(`outbox.maybe.${subjectOf(entry)}`);
+  if (entry.state === "unconfirmed") return explainUnconfirmed(entry);
   return joinWords([entry.problem && explain(entry.problem), t("outbox.unsent")]);
+}
+
+/** Return what is known about the outcome of a request without a response. */
+export function explainUnconfirmed(request) {
+  const subject = subjectOf(request);
+  if (!foundEffects.has(request.key)) return t(`outbox.maybe.${subject}`);
+  if (!hasTakenEffect(request)) return t(`outbox.none.${subject}`);
+  return t(subject === "charge" ? "outbox.found.charge" : "outbox.found.change");
 }
 
 /**

@@ -28,7 +28,7 @@ const SHAPES = {
 };
 
 /** Return the status to show: one of a newer version counts as unknown. */
-export const shown = (status) => (status in SHAPES ? status : "UNKNOWN");
+export const shown = (status) => (STATUSES.includes(status) ? status : "UNKNOWN");
 
 /** Return a point as UNAVAILABLE if only its station makes it INOPERATIVE: unlike one under maintenance, it can be reserved. */
 export const withShownStatus = (point) =>

@@ -1,22 +1,22 @@
 // Notifications that disappear by themselves.
 
-import { h } from "./dom.js";
+import { redraw } from "./store.js";
 
 const STAYS_MS = 6_000;
 const MOST = 3;
 
-let place = null;
+const shown = new Set();
 
-/** Return the element that holds the notifications. */
-export function toasts() {
-  place = h("div", { class: "toasts", role: "status", "aria-live": "polite" });
-  return place;
-}
+/** Return the notifications to show, each `{text, kind}`. */
+export const toasts = () => [...shown].slice(-MOST);
 
 /** Show a notification; `kind` is `good` or `bad`. */
 export function toast(text, kind = "good") {
-  const line = h("p", { class: `toast ${kind}` }, text);
-  place.append(line);
-  while (place.children.length > MOST) place.firstChild.remove();
-  setTimeout(() => line.remove(), STAYS_MS);
+  const notification = { text, kind };
+  shown.add(notification);
+  redraw();
+  setTimeout(() => {
+    shown.delete(notification);
+    redraw();
+  }, STAYS_MS);
 }

@@ -22,7 +22,8 @@ import { estimate, estimateText, offerLine, showWhenKnown } from "../../core/est
 import { duration, power, windowText, zoneName } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { emptyState, icon, iconButton, warningNote } from "../../core/icons.js";
-import { driver, driverInput, identity, onIdentity, setDriver } from "../../core/identity.js";
+import { driver, identity, onIdentity, setDriver } from "../../core/identity.js";
+import { driverInput } from "../../core/legacy_input.js";
 import { openRequests, submit } from "../../core/outbox.js";
 import { whyNotTheirs, whyOut } from "../../core/point_facts.js";
 import { companyOf, nameOfPoint, onPoints, points, zoneAt } from "../../core/point_store.js";

@@ -1,0 +1,82 @@
+// Sends a press's request through the outbox, and shows its progress or its failure.
+
+import { h } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { brief } from "../format.js";
+import { t } from "../i18n.js";
+import { hasTakenEffect, isOpen, stop, submit } from "../outbox.js";
+import { explain, explainFailure } from "../problems.js";
+import { useDialog } from "./dialog.js";
+import { actionButton, linkButton } from "./elements.js";
+import { useClock } from "./hooks.js";
+
+/**
+ * Return `{entry, isSending, send, clear}`. `send(request)` submits a request, and resolves to its entry when that is no
+ * longer open. `entry` is the latest one, or null. Closing the dialog around the component stops the request.
+ */
+export function useRequest() {
+  const [entry, setEntry] = useState(null);
+  const dialog = useDialog();
+  function send(request) {
+    const submitted = submit(request);
+    setEntry(submitted);
+    dialog?.closed.then(() => stop(submitted));
+    return submitted.finished;
+  }
+  return { entry, isSending: isOpen(entry), send, clear: () => setEntry(null) };
+}
+
+/** The progress of an open entry. Editing the form around it stops the request. */
+export function Progress({ entry }) {
+  const element = useRef(null);
+  useClock(1000);
+  useLayoutEffect(() => stopOnEdit(element.current, entry), [entry]);
+  return h(
+    "div",
+    { ref: element, class: "progress", role: "status" },
+    h("span", { class: "spinner", "aria-hidden": "true" }),
+    h("span", {}, progressText(entry)),
+    entry.tries > 1 && linkButton(t("outbox.stop"), () => stop(entry)),
+  );
+}
+
+function progressText({ state, tries, retryAtMs, mayHaveArrived, problem }) {
+  if (state === "deciding") return t("outbox.deciding");
+  if (state === "sending") return tries > 1 ? t("outbox.again", { tries }) : t("outbox.sending");
+  // A problem's own advice, such as another point, could lead to a second booking.
+  const why = mayHaveArrived ? t("outbox.unanswered") : explain(problem);
+  return `${why} ${t("outbox.waiting", { left: brief(retryAtMs - Date.now()) })}`;
+}
+
+/** Stop a request when the user edits the form around its progress. Returns a function that ends the listening. */
+function stopOnEdit(progress, entry) {
+  function stopIfEdited({ type, target }) {
+    const isChoice = target.closest("button:not([type=submit])") !== null && !progress.contains(target);
+    if (type === "click" && !isChoice) return;
+    entry.isEdited = true;
+    stop(entry);
+  }
+  const listening = new AbortController();
+  const options = { capture: true, signal: listening.signal }; // the press itself is past its capture phase
+  for (const type of ["input", "click"]) progress.closest("form")?.addEventListener(type, stopIfEdited, options);
+  return () => listening.abort();
+}
+
+/** Whether an entry of `useRequest` has ended without being done in time. */
+export const hasFailed = (entry) => entry !== null && !isOpen(entry) && (entry.state !== "done" || entry.isLate);
+
+/**
+ * Return an inline element that says why a request isn't done, or that it has taken effect after all. For a stopped
+ * request it offers "Try again", which calls `again` or else submits the form.
+ */
+export function failureText(entry, again = ({ target }) => target.form.requestSubmit()) {
+  const mayRepeat = ["unsent", "unconfirmed"].includes(entry.state) && !entry.isEdited && !hasTakenEffect(entry);
+  const text = entry.state === "done" ? t("outbox.done") : explainFailure(entry);
+  return h("span", { class: "failure" }, text, mayRepeat && actionButton(t("outbox.try_again"), again));
+}
+
+/** Return what belongs in the `outcomeArea` beside a request's button: its progress, or its failure. */
+export function progressOrFailure(entry, again) {
+  if (isOpen(entry)) return h(Progress, { entry });
+  return hasFailed(entry) && h("p", { class: "error", role: "alert" }, failureText(entry, again));
+}
