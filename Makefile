@@ -8,6 +8,8 @@ VENV := .venv
 BIN := $(VENV)/bin
 # The versions that were tested, on Linux and macOS.
 LOCK := requirements.lock
+# The browser's libraries, which hatch_build.py downloads.
+VENDOR := nodes/web/static/vendor
 SCENARIO ?= scenarios/match_night.yaml
 # Only the default scenario gets a control run, because another scenario may be one that can have none.
 RUN_ARGS ?= $(if $(filter file,$(origin SCENARIO)),--control)
@@ -52,8 +54,8 @@ check: $(VENV)/.dev ## check style, types, imports, generated documents and know
 	$(BIN)/lint-imports
 	$(BIN)/python -m tests.checks.vulnerabilities
 
-clean: ## remove .venv, build output and caches
-	rm -rf $(VENV) node_modules build dist .pytest_cache .mypy_cache .ruff_cache .hypothesis .import_linter_cache .cache
+clean: ## remove .venv, the browser's libraries, build output and caches
+	rm -rf $(VENV) $(VENDOR) node_modules build dist .pytest_cache .mypy_cache .ruff_cache .hypothesis .import_linter_cache .cache
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 
 # A line that begins with ##@ is a heading, and the text after a target's ## describes the target.
@@ -72,13 +74,16 @@ install_with = { { ! $(HAS_OWN_INDEX) && $(UV) pip install --quiet --python $(BI
 # Where a locked version has no wheel, the installation falls back to the ranges, and this file marks the environment. The newest
 # cryptography has no wheel for Intel Macs, and building it needs Rust.
 UNLOCKED := $(VENV)/.unlocked
+# The build hook first runs alone, so that an unreachable npm registry isn't taken for a fault of the locked versions.
 install = @echo "installing $(1) into $(VENV)"; \
+	$(BIN)/python -P hatch_build.py || exit 1; \
 	rm -f $(UNLOCKED); \
 	$(call install_with,--constraint $(LOCK) --only-binary :all: -e '$(1)') || { \
 	  echo "The tested versions in $(LOCK) can't be installed here. Trying other versions that pyproject.toml allows." >&2; \
 	  touch $(UNLOCKED); \
 	  $(call install_with,--only-binary cryptography -e '$(1)'); }
 DEV := .[test,dev]
+INSTALL_INPUTS := pyproject.toml $(LOCK) package-lock.json hatch_build.py
 
 # An environment of another Python is made anew, however recent its files are.
 ifeq ($(call has_version,$(BIN)/python),)
@@ -93,14 +98,14 @@ $(VENV)/bin/python:
 	$(PYTHON) -P -m venv $(VENV)
 	@$(UV) --version >/dev/null 2>&1 || $(PIP_INSTALL) --no-compile --only-binary :all: 'uv>=0.5,<1' || true
 
-$(VENV)/.run: $(VENV)/bin/python pyproject.toml $(LOCK)
+$(VENV)/.run: $(VENV)/bin/python $(INSTALL_INPUTS)
 	$(call install,.)
 	@touch $@
 
-$(VENV)/.dev: $(VENV)/bin/python pyproject.toml $(LOCK)
+$(VENV)/.dev: $(VENV)/bin/python $(INSTALL_INPUTS)
 	$(call install,$(DEV))
 	@touch $@ $(VENV)/.run
 
-$(VENV)/.docs: $(VENV)/bin/python pyproject.toml $(LOCK)
+$(VENV)/.docs: $(VENV)/bin/python $(INSTALL_INPUTS)
 	$(call install,.[docs])
 	@touch $@

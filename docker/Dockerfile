@@ -1,6 +1,6 @@
 # One image for nodes, web clients, the terminal client and the keeper (recarga access):
 #   docker build -f docker/Dockerfile -t recarga .          (with or without BuildKit)
-# docker/*.lock pin the tested version of every package by hash (`make lock`), so two builds are the same. `make sbom` lists them.
+# docker/*.lock (`make lock`) and package-lock.json pin every package by hash, so two builds are the same. `make sbom` lists them.
 ARG BASE=python:3.14-slim
 
 FROM ${BASE} AS build
@@ -13,15 +13,19 @@ RUN python -m pip install --require-hashes -r requirements-pip.lock \
  && python -m venv --without-pip /venv \
  && python -m pip install --require-hashes -r requirements-build.lock \
  && python -m pip --python /venv/bin/python install --require-hashes --only-binary :all: -r requirements.lock
-COPY pyproject.toml README.md LICENSE ./
+COPY pyproject.toml hatch_build.py package-lock.json README.md LICENSE ./
+COPY docker/sbom.py docker/
 COPY nodes nodes
 COPY sim sim
 COPY recarga recarga
 COPY scenarios scenarios
+# The wheel's build downloads the browser's libraries, unless nodes/ has them. Empty means npm's public registry.
+ARG NPM_CONFIG_REGISTRY=""
 RUN python -m pip wheel --no-deps --no-build-isolation --wheel-dir /wheel . \
  && python -m pip --python /venv/bin/python install --no-deps --no-index /wheel/recarga-*.whl \
  && install -d /venv/share/sbom \
- && cyclonedx-py environment --pyproject pyproject.toml --output-reproducible -o /venv/share/sbom/recarga.cdx.json /venv/bin/python
+ && cyclonedx-py environment --pyproject pyproject.toml --output-reproducible -o /venv/share/sbom/recarga.cdx.json /venv/bin/python \
+ && python -m docker.sbom /venv/share/sbom/recarga.cdx.json
 
 FROM ${BASE}
 # The base image has no bytecode, and containers can't write any: each health check would compile its modules again.

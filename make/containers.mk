@@ -9,8 +9,10 @@ HAS_DEMO = $(shell docker ps -aq --filter label=com.docker.compose.project=$(TRI
 # The servers that are running: the demo's from 'make demo' until 'make down', and otherwise the trio's.
 RUNNING = $(if $(HAS_DEMO),$(DEMO),$(TRIO))
 export RECARGA_REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
-# A checksum of the files that the image is built from. The image has it as a label.
-SOURCES = $(shell find nodes sim recarga scenarios pyproject.toml docker/Dockerfile docker/*.lock -type f ! -path '*/__pycache__/*' \
+# A checksum of the files that the image is built from. The image has it as a label. The lock stands for the browser's
+# libraries, so that their download doesn't change the checksum.
+SOURCES = $(shell find nodes sim recarga scenarios pyproject.toml hatch_build.py package-lock.json \
+	docker/Dockerfile docker/sbom.py docker/*.lock -type f ! -path '*/__pycache__/*' ! -path '$(VENDOR)/*' \
 	-exec cksum {} + | LC_ALL=C sort | cksum | tr ' ' -)
 BUILD_IMAGE = RECARGA_SOURCES=$(SOURCES) $(TRIO) build keeper
 # The containers run as other users, from whom a umask such as 027 hides the files that they mount. None of these has a secret.

@@ -26,6 +26,7 @@ from nodes.errors import ConfigError
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.util.http_headers import accepts_gzip, is_unmodified
 from nodes.util.redaction import redacted_url
+from nodes.web.libraries import require_libraries
 from nodes.web.modules import split_modules
 from nodes.web.tiles import OPENSTREETMAP, Tiles
 
@@ -165,6 +166,7 @@ def site(broker: str | None = None, api: str = "./", tiles: Tiles | None = OPENS
 
     ``broker`` and ``tiles`` are as in ``web_routes``; ``api`` is the URL of the API relative to the page.
     """
+    require_libraries()
     paths = sorted(path for path in _FOLDER.rglob("*") if path.is_file())
     bodies = {path.relative_to(_FOLDER).as_posix(): path.read_bytes() for path in paths}
     for language in ("en", "pt"):

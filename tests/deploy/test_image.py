@@ -6,7 +6,8 @@ from importlib.metadata import version
 import pytest
 from packaging.utils import canonicalize_name
 
-from tests.deploy.engine import TAG, run
+from hatch_build import locked_packages
+from tests.deploy.engine import ROOT, TAG, run
 from tests.deploy.lock_file import MARKED, PINS
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
@@ -28,8 +29,11 @@ def test_it_lists_what_it_holds(image: None) -> None:
     """What was installed is what was pinned, and nothing else; with licences, for those who have to know them."""
     told = json.loads(run("make", "--silent", "sbom", env={"RECARGA_TAG": TAG}))
     assert (told["bomFormat"], told["metadata"]["component"]["name"]) == ("CycloneDX", "recarga")
-    found = {canonicalize_name(each["name"]): each["version"] for each in told["components"]}
+    of_npm = [each for each in told["components"] if each.get("purl", "").startswith("pkg:npm/")]
+    locked = {(package.name, package.version) for package in locked_packages(ROOT).values()}
+    assert {(each["name"], each["version"]) for each in of_npm} == locked
+    found = {canonicalize_name(each["name"]): each["version"] for each in told["components"] if each not in of_npm}
     assert found.items() <= PINS.items()
     assert PINS.keys() - found.keys() <= MARKED
     licences = [each for each in told["components"] if each.get("licenses")]
-    assert len(licences) > 0.9 * len(found)
+    assert len(licences) > 0.9 * len(told["components"])

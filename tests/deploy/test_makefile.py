@@ -11,6 +11,7 @@ import pytest
 import yaml
 
 from tests.deploy.engine import ROOT, run
+from tests.support import refusing
 
 SEED = [
     "build-client",
@@ -55,14 +56,18 @@ def test_the_mounted_files_become_readable_and_a_database_beside_them_does_not(t
     assert all(path.stat().st_mode & 0o004 for path in tmp_path.glob("docker/mosquitto/*"))
 
 
+def copy_installation_files(folder):
+    for name in ("Makefile", "pyproject.toml", "requirements.lock", "package-lock.json", "hatch_build.py"):
+        shutil.copy(ROOT / name, folder)
+    shutil.copytree(ROOT / "make", folder / "make")
+
+
 @pytest.mark.parametrize("is_lock_installable", [True, False])
 def test_an_installation_falls_back_to_the_ranges_and_says_so(tmp_path, is_lock_installable) -> None:
     """Scripts stand in for uv and pip, because the real programs would need a package index."""
-    for name in ("Makefile", "pyproject.toml", "requirements.lock"):
-        shutil.copy(ROOT / name, tmp_path)
-    shutil.copytree(ROOT / "make", tmp_path / "make")
+    copy_installation_files(tmp_path)
     installer = f"""#!/bin/sh
-    case "$*" in *config*|*version_info*) exit 0;; *--constraint*) {"true" if is_lock_installable else "exit 1"};; esac
+    case "$*" in *config*|*hatch_build*|*version_info*) exit 0;; *--constraint*) {"true" if is_lock_installable else "exit 1"};; esac
     echo "$*" >>installed
     """
     (tmp_path / ".venv/bin").mkdir(parents=True)
@@ -74,6 +79,16 @@ def test_an_installation_falls_back_to_the_ranges_and_says_so(tmp_path, is_lock_
     assert ("--constraint requirements.lock" in installed) == is_lock_installable
     assert ("can't be installed here" in made.stderr) != is_lock_installable
     assert (tmp_path / ".venv/.unlocked").exists() != is_lock_installable
+
+
+def test_an_unreachable_npm_registry_ends_the_installation_with_its_own_error(tmp_path) -> None:
+    copy_installation_files(tmp_path)
+    write_script(tmp_path / ".venv/bin/python", f'case "$*" in *hatch_build*) exec {sys.executable} "$@";; esac')
+    environment = {"PATH": os.environ["PATH"], "NPM_CONFIG_REGISTRY": refusing.URL}
+    made = subprocess.run(["make", ".venv/.run"], cwd=tmp_path, env=environment, capture_output=True, text=True)
+    assert made.returncode == 2
+    assert refusing.URL in made.stderr
+    assert "can't be installed here" not in made.stderr
 
 
 @pytest.fixture

@@ -5,6 +5,7 @@ from importlib.resources import files
 
 from jinja2 import Environment
 
+from nodes.web.libraries import require_libraries
 from nodes.web.modules import join_modules
 
 _OWN_MODULES = ("charts", "live", "map", "network", "replay", "view", "words")
@@ -28,6 +29,7 @@ def style() -> str:
 
 def live_page(name: str) -> str:
     """Return the page of the live view of a scenario."""
+    require_libraries()
     template = Environment(autoescape=True).from_string(_read("sim/report/watch/assets/live.html"))
     return template.render(name=name, read=_read, style=style(), script=script("live"))
 

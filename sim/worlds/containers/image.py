@@ -36,9 +36,16 @@ def image_tag() -> str:
     if chosen := os.environ.get("RECARGA_TAG"):
         return chosen
     docker_folder = shipped_docker_folder()
-    sources = ((_ROOT, "nodes/**/*"), (docker_folder, "Dockerfile"), (docker_folder, "*.lock"))
+    project_folder = checkout() or docker_folder
+    sources = (
+        (_ROOT, "nodes/**/*"),
+        (docker_folder, "Dockerfile"),
+        (docker_folder, "*.lock"),
+        (project_folder, "pyproject.toml"),
+        (project_folder, "package-lock.json"),
+    )
     digest = sha256()
-    for folder, pattern in (*sources, (checkout() or docker_folder, "pyproject.toml")):
+    for folder, pattern in sources:
         for path in sorted(folder.glob(pattern)):
             if path.is_file() and "__pycache__" not in path.parts:
                 digest.update(path.relative_to(folder).as_posix().encode())
@@ -58,7 +65,7 @@ def build_context(folder: Path) -> Path:
         shutil.copytree(_ROOT / package, folder / package, ignore=unwanted)
     shutil.copytree(_PACKAGE / "shipped_scenarios", folder / "scenarios", ignore=unwanted)
     shutil.copytree(shipped_docker_folder(), folder / "docker")
-    for name in ("pyproject.toml", "README.md", "LICENSE"):
+    for name in ("pyproject.toml", "hatch_build.py", "package-lock.json", "README.md", "LICENSE"):
         (folder / "docker" / name).rename(folder / name)
     return folder
 
@@ -81,4 +88,6 @@ async def provide_image(tag: str, log: Path, on_phase: Callable[[str], None]) ->
             command.append("--load")
         if base := os.environ.get("RECARGA_PYTHON_IMAGE"):
             command += ["--build-arg", f"BASE={base}"]
+        if os.environ.get("NPM_CONFIG_REGISTRY"):
+            command += ["--build-arg", "NPM_CONFIG_REGISTRY"]  # Docker reads the value, which may hold a password
         await follow([*command, str(context)], log, show_step)

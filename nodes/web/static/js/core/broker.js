@@ -35,7 +35,7 @@ export const onBroker = changed.subscribe;
 /** Connect and subscribe for as long as the page is open, if there is a broker. */
 export async function followBroker() {
   if (url === null) return;
-  const { default: mqtt } = await import("../../vendor/mqtt.esm.js"); // larger than the whole page, so it is loaded only if needed
+  const { default: mqtt } = await import("../../vendor/mqtt/mqtt.esm.js"); // larger than the whole page, so it is loaded only if needed
   if (isLocal()) return;
   const waits = backoff(1_000, 60_000);
   const client = mqtt.connect(url, {
