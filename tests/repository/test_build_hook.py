@@ -143,6 +143,7 @@ def test_a_source_archive_has_the_libraries_and_gives_a_wheel_without_a_registry
 
     for name in ("pyproject.toml", "hatch_build.py", ".gitignore", "README.md", "LICENSE"):
         shutil.copy(ROOT / name, project)
+    shutil.copytree(ROOT / "docker", project / "docker")
     with tarfile.open(build("sdist", project)) as archive:
         assert libraries_among(archive.getnames()) == FILES
         archive.extractall(tmp_path / "unpacked", filter="data")
