@@ -10,6 +10,7 @@ import io
 import json
 import os
 import shutil
+import ssl
 import sys
 import tarfile
 from http.client import HTTPException
@@ -146,7 +147,10 @@ def _is_http_url(text: str) -> bool:
 def send(request: Request) -> bytes:
     """Return the body of the registry's response. Raises ``RegistryError``."""
     try:
-        with urlopen(request, timeout=_TIMEOUT_S) as response:  # noqa: S310 - registry_request checks the scheme
+        context = ssl.create_default_context()
+        if certificates := os.environ.get("PIP_CERT"):  # a proxy that inspects pip's TLS also inspects this request
+            context.load_verify_locations(certificates)
+        with urlopen(request, timeout=_TIMEOUT_S, context=context) as response:  # noqa: S310 - registry_request checks the scheme
             return bytes(response.read())
     except HTTPError as error:
         error.close()
