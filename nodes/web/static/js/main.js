@@ -95,6 +95,7 @@ function followAddress() {
 await loadTexts("first_visit");
 addEventListener("hashchange", followAddress);
 onRedraw(draw);
+matchMedia("(prefers-color-scheme: dark)").addEventListener("change", redraw);
 for (const onChange of [onPoints, onBookings, onOutbox, onIdentity, onConnection, onBroker]) onChange(redraw);
 followResponses();
 showRoute();

@@ -8,7 +8,8 @@ import { isElsewhere, localText, midnight, timesOf } from "./zones.js";
 const DAY_MS = 86_400_000;
 const made = new Map();
 
-function formatter(kind, options) {
+/** Return an `Intl` formatter for the page's language. Each is made once, because that is slow. */
+export function formatter(kind, options) {
   const key = `${language()} ${kind.name} ${JSON.stringify(options)}`;
   if (!made.has(key)) made.set(key, new kind(language(), options));
   return made.get(key);
@@ -146,7 +147,7 @@ export const brief = (ms) => (ms < 60_000 ? `${Math.max(0, Math.round(ms / 1000)
 export const ago = (ms) => t("ago", { span: brief(ms) });
 
 /** Return a day with its year: access lasts for months. */
-export const date = (ms) => new Intl.DateTimeFormat(language(), { dateStyle: "medium" }).format(ms);
+export const date = (ms) => formatter(Intl.DateTimeFormat, { dateStyle: "medium" }).format(ms);
 
 // Decimals of currencies by ISO 4217, as in nodes/domain/amounts.py. `Intl` leaves out decimals that have no coins.
 
@@ -165,7 +166,7 @@ export const joinFacts = (facts) => facts.filter(Boolean).join(" · ");
 export const joinWords = (words) => words.filter(Boolean).join(" ");
 
 /** Compare texts for sorting: "Centro 2" comes before "Centro 10". */
-export const compareTexts = (a, b) => a.localeCompare(b, undefined, { numeric: true });
+export const compareTexts = new Intl.Collator(undefined, { numeric: true }).compare;
 
 /** Return a text in lower case and without accents. */
 export const folded = (text) => text.normalize("NFD").replaceAll(/\p{M}/gu, "").toLowerCase();

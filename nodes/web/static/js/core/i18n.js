@@ -4,6 +4,7 @@ import { staticUrl } from "./page.js";
 import { change } from "./settings.js";
 
 const LANGUAGES = { en: {}, "pt-BR": {} }; // the texts that have been loaded
+const PLURALS = { en: new Intl.PluralRules("en"), "pt-BR": new Intl.PluralRules("pt-BR") };
 const loaded = new Set();
 
 /** Load a part of a language's texts: `first_visit` or `later`. Throws if that fails. */
@@ -35,8 +36,7 @@ export async function switchLanguage() {
  */
 export function t(key, values = {}) {
   const words = LANGUAGES[language()];
-  const rule =
-    "n" in values ? `${key}.${new Intl.PluralRules(language()).select(values.n) === "one" ? "one" : "other"}` : key;
+  const rule = "n" in values ? `${key}.${PLURALS[language()].select(values.n) === "one" ? "one" : "other"}` : key;
   const text = words[rule] ?? words[key];
   if (text === undefined) return key;
   return text.replaceAll(/\{(\w+)\}/g, (whole, name) => (name in values ? String(values[name]) : whole));

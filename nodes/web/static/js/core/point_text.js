@@ -32,6 +32,7 @@ export const SEARCH_CHARS_MAX = 100;
  * The nodes have the same rule in `nodes/core/point_search/text_search.py`.
  */
 export function matches(point, text) {
+  if (text === "") return true;
   const words = folded(
     `${point.name} ${point.location.address ?? ""} ${point.id} ${point.company ?? ""} ${connectorName(point)}`,
   );

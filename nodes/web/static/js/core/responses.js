@@ -19,7 +19,8 @@ export function followResponses() {
   document.addEventListener("visibilitychange", () => document.hidden || refreshSoon());
 }
 
-function refreshSoon() {
+/** Read all stored responses again, once for several calls in a row. */
+export function refreshSoon() {
   clearTimeout(settleTimer);
   settleTimer = setTimeout(refreshResponses, SETTLE_MS);
 }

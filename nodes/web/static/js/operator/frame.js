@@ -1,18 +1,20 @@
 // Navigation around the operator's pages. Each page is a module that is loaded when it is first opened.
 
-import { h, setChildren, setProp, setText } from "../core/dom.js";
-import { endAll } from "../core/emitter.js";
+import { h } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { address } from "../core/address.js";
 import { t } from "../core/i18n.js";
-import { icon } from "../core/icons.js";
-import { addStyles, lazyView } from "../core/lazy_view.js";
-import { address } from "../core/page_parts.js";
+import { addStyles } from "../core/page.js";
 import { points, refreshPoints } from "../core/point_store.js";
-import { followAlerts } from "./alerts/alerts.js";
+import { icon } from "../core/ui/icons.js";
+import { LazyView, loadingView } from "../core/ui/lazy_view.js";
+import { useAlerts } from "./alerts/alerts.js";
+import { useNodes } from "./parts/nodes.js";
 
 // No page opens before the points are read, because a dialog offers the points that are known when it opens.
 await Promise.all([addStyles("operator.css"), points.isLoaded || refreshPoints()]);
 
-/** The pages in the order of the navigation, by their part of the address. A module exports `view(root, {id, query})`. */
+/** The pages in the order of the navigation, by their part of the address. A module exports `View({id, query})`. */
 const PAGES = new Map([
   ["", { symbol: "chart", load: () => import("./today_page.js") }],
   ["charges", { symbol: "list", load: () => import("./billing/charges_page.js") }],
@@ -26,34 +28,36 @@ const PAGES = new Map([
   ["servers", { symbol: "server", load: () => import("./servers_page.js") }],
 ]);
 
-let openAlerts = 0; // as last read, so that the count stays while pages change
-
 const titleOf = (page) => t(`page.${page || "today"}`);
 
-/** Show the page that `parts` of the address name, or else the first. Returns a function that ends it. */
-export function view(place, { parts: [wanted = "", id], query }) {
+/** The page that `parts` of the address name, or else the first, with the navigation. */
+export function View({ parts: [wanted = "", id], query, visit }) {
   const page = PAGES.has(wanted) ? wanted : "";
-  const links = [...PAGES].map(([name, { symbol }]) =>
-    h("a", { href: address(name), "aria-current": name === page ? "page" : null }, icon(symbol), titleOf(name)),
+  const nodes = useNodes();
+  const props = { key: visit, load: PAGES.get(page).load, id: (page === wanted && id) || null, query };
+  // Without the nodes, a page's first request would add up all companies.
+  const content = nodes.state === "loading" ? loadingView() : h(LazyView, props);
+  return h(
+    "div",
+    { class: "operator-frame" },
+    h(Navigation, { page, visit }),
+    h("div", { class: "page wide" }, content),
   );
-  const count = links[0].appendChild(h("span", { class: "count", role: "img" }));
-  const nav = h("nav", { class: "operator-nav", "aria-label": t("page.all") }, links);
-  const root = h("div", { class: "page wide" });
-  setChildren(place, h("div", { class: "operator-frame" }, nav, root));
-  const current = nav.querySelector("[aria-current]");
-  nav.scrollLeft = current.offsetLeft - (nav.clientWidth - current.offsetWidth) / 2;
-  document.title = `${titleOf(page)} · Recarga`;
+}
 
-  function showCount(n) {
-    openAlerts = n;
-    count.hidden = n === 0;
-    setText(count, String(n));
-    setProp(count, "aria-label", t("page.alerts", { n }));
+function Navigation({ page, visit }) {
+  const current = useRef(null);
+  const alertCount = useAlerts().data?.items.length ?? 0;
+  useLayoutEffect(() => {
+    const { offsetLeft, offsetWidth, parentElement: bar } = current.current;
+    bar.scrollLeft = offsetLeft - (bar.clientWidth - offsetWidth) / 2;
+    document.title = `${titleOf(page)} · Recarga`; // the page's header may know a better one
+  }, [visit]);
+  const badgeProps = { class: "count", role: "img", "aria-label": t("page.alerts", { n: alertCount }) };
+  function link([name, { symbol }]) {
+    const marked = name === page && { ref: current, "aria-current": "page" };
+    const badge = name === "" && alertCount > 0 && h("span", badgeProps, alertCount);
+    return h("a", { href: address(name), ...marked }, icon(symbol), titleOf(name), badge);
   }
-
-  showCount(openAlerts);
-  return endAll([
-    lazyView(root, PAGES.get(page).load, { id: (page === wanted && id) || null, query }),
-    followAlerts(({ length }) => showCount(length)),
-  ]);
+  return h("nav", { class: "operator-nav", "aria-label": t("page.all") }, [...PAGES].map(link));
 }

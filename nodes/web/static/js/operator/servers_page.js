@@ -1,64 +1,49 @@
 // Operator's page of the network's servers: whether each runs, and what is missing if it doesn't.
 
-import { cardBody, disclosure, h, keyed, setChildren, setText, stack } from "../core/dom.js";
-import { ago } from "../core/format.js";
+import { h } from "preact";
+import { ago, joinFacts, joinWords } from "../core/format.js";
 import { t, tOrNull } from "../core/i18n.js";
-import { factList, pageHeader, tag } from "../core/page_parts.js";
 import { now } from "../core/server_time.js";
-import { followNodes, nodes } from "./cluster.js";
+import { cardBody, disclosure, stack } from "../core/ui/elements.js";
+import { factList, PageHeader, tag } from "../core/ui/page_parts.js";
+import { useNodes } from "./parts/nodes.js";
 
 const KINDS = { ALIVE: "good", SUSPECT: "warn", DEAD: "bad", FORKED: "bad" };
 
-/** Show the page; returns a function that ends it. */
-export function view(root) {
-  const summary = h("span", { role: "status" }, t("loading"));
-  const list = h("ul", { class: "nodes servers" });
-  setChildren(root, pageHeader({ title: t("page.servers"), lead: summary }), list);
-  return followNodes(() => {
-    const running = nodes().filter(({ state }) => state === "ALIVE").length;
-    setText(summary, t(running === nodes().length ? "servers.all" : "servers.some", { n: nodes().length, running }));
-    keyed(list, nodes(), ({ id }) => id, newCard, fillCard);
-  });
+/** The page. */
+export function View() {
+  const { all, data } = useNodes();
+  const running = all.filter(({ state }) => state === "ALIVE").length;
+  const summary = t(running === all.length ? "servers.all" : "servers.some", { n: all.length, running });
+  const lead = h("span", { role: "status" }, data === null ? t("loading") : summary);
+  const cards = all.map((node) => h(ServerCard, { key: node.id, node }));
+  return [h(PageHeader, { title: t("page.servers"), lead }), h("ul", { class: "nodes servers" }, cards)];
 }
 
-const newCard = () =>
-  h("li", { class: "card node" }, cardBody(stack(), disclosure(t("servers.details"), h("div", {}))));
-
-function fillCard(card, node) {
-  const [plain, details] = card.firstChild.children;
-  const trouble = node.broker?.refused ?? (node.broker?.connected === false ? "away" : null);
-  const effect = tOrNull(`servers.${node.state}`);
-  card.dataset.state = node.state;
-  setChildren(
-    plain,
-    h(
-      "div",
-      { class: "line" },
-      h("h2", {}, node.company ? `${node.company} · ${node.id}` : node.id),
-      tag(tOrNull(`node.${node.state}`) ?? node.state, KINDS[node.state]),
-    ),
-    h(
-      "p",
-      { class: "reason" },
-      tOrNull(`reason.${node.reason_code}`, { ...node.reason_values, detail: node.reason }) ?? node.reason,
-      effect && ` ${effect}`,
-    ),
-    trouble !== null && h("p", { class: "note bad" }, tOrNull(`broker.${trouble}`, node.broker) ?? node.broker.detail),
-    factList([
-      [
-        t("servers.points"),
-        node.points_seen < node.points
-          ? t("servers.points_seen", { seen: node.points_seen, all: node.points })
-          : String(node.points),
-      ],
-      !node.self && Number.isFinite(node.heard_ms) && [t("servers.heard"), ago(now() - node.heard_ms)],
-      !node.self &&
-        node.state === "ALIVE" && [
-          t("servers.copy"),
-          node.lag.events === 0 ? t("servers.current") : t("servers.behind", { n: node.lag.events }),
-        ],
-    ]),
+function ServerCard({ node }) {
+  const { state, broker } = node;
+  const title = h("h2", {}, joinFacts([node.company, node.id]));
+  const reason = tOrNull(`reason.${node.reason_code}`, { ...node.reason_values, detail: node.reason }) ?? node.reason;
+  const brokerTrouble = broker?.refused ?? (broker?.connected === false && "away");
+  const overview = stack(
+    h("div", { class: "line" }, title, tag(tOrNull(`node.${state}`) ?? state, KINDS[state])),
+    h("p", { class: "reason" }, joinWords([reason, tOrNull(`servers.${state}`)])),
+    brokerTrouble && h("p", { class: "note bad" }, tOrNull(`broker.${brokerTrouble}`, broker) ?? broker.detail),
+    serverFacts(node),
   );
-  const facts = factList([node.url && [t("servers.url"), node.url], [t("servers.starts"), String(node.epoch)]]);
-  if (!facts.isEqualNode(details.lastChild)) details.lastChild.replaceWith(facts); // otherwise a selection stays
+  const details = factList([node.url && [t("servers.url"), node.url], [t("servers.starts"), node.epoch]]);
+  return h(
+    "li",
+    { class: "card node", "data-state": state },
+    cardBody(overview, disclosure(t("servers.details"), details)),
+  );
+}
+
+function serverFacts({ self, state, points, points_seen: seen, heard_ms: heardMs, lag }) {
+  const copyText = () => (lag.events === 0 ? t("servers.current") : t("servers.behind", { n: lag.events }));
+  return factList([
+    [t("servers.points"), seen < points ? t("servers.points_seen", { seen, all: points }) : points],
+    !self && Number.isFinite(heardMs) && [t("servers.heard"), ago(now() - heardMs)],
+    !self && state === "ALIVE" && [t("servers.copy"), copyText()],
+  ]);
 }

@@ -1,21 +1,26 @@
 // Revenue, energy and utilisation of a day or month: a card each, with the total and a chart beside the time before.
 
+import { h } from "preact";
+import { useMemo } from "preact/hooks";
+import { address } from "../core/address.js";
 import { get, Problem } from "../core/api.js";
-import { cardBody, elementsOf, h, linkTo, needsRedraw, setChildren, setProp, setText } from "../core/dom.js";
-import { decimals, money, quantity } from "../core/format.js";
-import { language, t } from "../core/i18n.js";
-import { icon } from "../core/icons.js";
-import { address, section } from "../core/page_parts.js";
+import { decimals, formatter, money, quantity } from "../core/format.js";
+import { t } from "../core/i18n.js";
 import { points } from "../core/point_store.js";
+import { card, linkTo } from "../core/ui/elements.js";
+import { useRead } from "../core/ui/hooks.js";
+import { icon } from "../core/ui/icons.js";
+import { Section } from "../core/ui/page_parts.js";
 import { localText, OWN_ZONE } from "../core/zones.js";
-import { chart } from "./chart.js";
+import { Chart } from "./parts/chart.js";
 
+const FIGURES_MS = 60_000;
 const CHART_PX = 150;
 let zone = OWN_ZONE ?? "UTC";
 
 const sum = (steps, amountOf) => steps.reduce((total, step) => total + amountOf(step), 0);
 const percent = (share) =>
-  new Intl.NumberFormat(language(), { style: "percent", maximumFractionDigits: Math.abs(share) < 0.1 ? 1 : 0 }).format(
+  formatter(Intl.NumberFormat, { style: "percent", maximumFractionDigits: Math.abs(share) < 0.1 ? 1 : 0 }).format(
     share,
   );
 
@@ -49,7 +54,7 @@ const revenueIn = (currency, isOneOfSeveral) => ({
 });
 
 /** Return the figures of `day` or `month` in the browser's time zone; in UTC if the server doesn't know that. `filter` names nodes. */
-export async function readFigures(period, filter) {
+async function readFigures(period, filter) {
   const asked = zone;
   try {
     return await get("/v1/figures", { ...filter, period, time_zone: asked });
@@ -60,36 +65,24 @@ export async function readFigures(period, filter) {
   }
 }
 
-/** Return `{element, show(figures), end}` for `day` or `month`. */
-export function figuresSection(period) {
-  const grid = h(
-    "div",
-    { class: "today-figures" },
-    [1, 2, 3].map(() => h("div", { class: "card" }, cardBody(h("p", { class: "skeleton" })))),
-  );
-  const link = linkTo(address("charges", null, { period: period === "day" ? "today" : "month" }), t("page.charges"));
-  let cards = [];
-  const end = () => {
-    for (const card of cards) card.end();
-  };
+/** As `useRead`, for the figures of `day` or `month`. */
+export const useFigures = (period, filter) =>
+  useRead(["figures", period, filter], () => readFigures(period, filter), FIGURES_MS);
 
-  function show(figures) {
-    const currencies = currenciesOf(figures);
-    if (needsRedraw(grid, String(currencies))) {
-      end();
-      cards = [...currencies.map((each) => revenueIn(each, currencies.length > 1)), ENERGY, UTILISATION].map(
-        (measure) => figureCard(period, measure),
-      );
-      setChildren(grid, elementsOf(cards));
-    }
-    setText(
-      link,
-      t("today.charges", { n: figures.current.total.charges, count: quantity(figures.current.total.charges) }),
-    );
-    for (const card of cards) card.show(figures);
-  }
+/** The section of `day` or `month`. `figures` is null until they are read. */
+export function FiguresSection({ period, figures }) {
+  const count = figures?.current.total.charges;
+  const linkText = figures === null ? t("page.charges") : t("today.charges", { n: count, count: quantity(count) });
+  const link = linkTo(address("charges", null, { period: period === "day" ? "today" : "month" }), linkText);
+  const cards = useMemo(() => figureCards(period, figures), [figures, points.count()]);
+  return h(Section, { title: t(`today.${period}`), actions: link }, h("div", { class: "today-figures" }, cards));
+}
 
-  return { element: section(t(`today.${period}`), { actions: [link] }, grid), show, end };
+function figureCards(period, figures) {
+  if (figures === null) return [1, 2, 3].map(() => card(h("p", { class: "skeleton" })));
+  const currencies = currenciesOf(figures);
+  const measures = [...currencies.map((each) => revenueIn(each, currencies.length > 1)), ENERGY, UTILISATION];
+  return measures.map((measure) => h(FigureCard, { period, measure, figures }));
 }
 
 /** Return the currencies of the bills; without any, that of a point, to show that nothing was earned. */
@@ -105,64 +98,53 @@ function currenciesOf({ current, previous }) {
         .map(({ currency }) => currency);
 }
 
-function figureCard(period, { name, suffix = "", color, value, text }) {
+function FigureCard({ period, measure, figures }) {
+  const { name, suffix = "", color, value, text } = measure;
   const title = t(`today.${name}`) + suffix;
-  const figure = h("p", { class: "today-figure" });
-  const comparison = h("p", { class: "soft small today-trend" });
   const isDay = period === "day";
-  const plot = chart({
+  const total = value([figures.current.total]);
+  const chart = h(Chart, {
     label: `${title}: ${t(`today.${period}_chart`)}`,
     series: [
       { label: t(`today.${period}_before`), kind: "line", color: "unknown", fill: true },
       { label: t(`today.${period}_now`), kind: "bars", color },
     ],
+    data: chartData(isDay, value, figures),
     formatX: (x) => (isDay ? `${x}h` : String(x)),
     formatTip: (x) => (isDay ? `${x}:00–${x + 1}:00` : t("today.day_number", { day: x })),
     formatY: (y) => text(y).replace(/[.,]00(?!\d)/, ""), // whole amounts without cents leave more room for the bars
     height: CHART_PX,
   });
+  const figure = h("p", { class: "today-figure" }, total === null ? "–" : text(total));
+  return card(h("h3", {}, title), figure, comparison(period, measure, total, figures.previous.total), chart);
+}
 
-  function show({ current, previous, time_zone: timeZone }) {
-    // By the local hour, so that both days line up when clocks change; a repeated hour is one bar.
-    const slotOf = (ms) => Number(isDay ? localText(ms, timeZone).slice(11, 13) : localText(ms, timeZone).slice(8, 10));
-    const slots = isDay
-      ? [...Array(24).keys()]
-      : Array.from(
-          { length: Math.max(slotOf(current.until_ms - 1), slotOf(previous.until_ms - 1)) },
-          (_, at) => at + 1,
-        );
-    const bySlot = ({ steps }) => {
-      const inSlot = slots.map(() => []);
-      for (const step of steps) inSlot[slotOf(step.from_ms) - slots[0]].push(step);
-      return inSlot.map((some) =>
-        some.every((step) => step.offered_ms === 0 && step.revenue.length === 0) ? null : value(some),
-      );
-    };
-    plot.show(slots, bySlot(previous), bySlot(current));
-    const [now, before] = [value([current.total]), value([previous.total])];
-    setText(figure, now === null ? "–" : text(now));
-    if (previous.total.offered_ms === 0) {
-      setChildren(comparison, t("today.nothing"));
-      return;
-    }
-    const trend = now === null || text(now) === text(before) ? null : now > before ? "up" : "down";
-    const change =
-      trend !== null &&
-      before > 0 &&
-      name !== "utilisation" &&
-      `${now > before ? "+" : ""}${percent(now / before - 1)}`;
-    setProp(comparison, "data-trend", trend);
-    setChildren(
-      comparison,
-      trend !== null && icon(trend),
-      change && h("b", {}, change),
-      h("span", {}, t(`today.${period}_compared`, { value: text(before) })),
-    );
+/**
+ * Return the hours or days, and a measure's values in the period before and in the present one. The hours are local, so
+ * that both days line up when clocks change; a repeated hour is one bar.
+ */
+function chartData(isDay, value, { current, previous, time_zone: timeZone }) {
+  const slotOf = (ms) => Number(isDay ? localText(ms, timeZone).slice(11, 13) : localText(ms, timeZone).slice(8, 10));
+  const dayCount = Math.max(slotOf(current.until_ms - 1), slotOf(previous.until_ms - 1));
+  const slots = isDay ? [...Array(24).keys()] : Array.from({ length: dayCount }, (_, at) => at + 1);
+  const isUnoffered = (step) => step.offered_ms === 0 && step.revenue.length === 0;
+  function valuesOf({ steps }) {
+    const inSlot = slots.map(() => []);
+    for (const step of steps) inSlot[slotOf(step.from_ms) - slots[0]].push(step);
+    return inSlot.map((some) => (some.every(isUnoffered) ? null : value(some)));
   }
+  return [slots, valuesOf(previous), valuesOf(current)];
+}
 
-  return {
-    element: h("div", { class: "card" }, cardBody(h("h3", {}, title), figure, comparison, plot.element)),
-    show,
-    end: plot.end,
-  };
+/** Return the line that compares a total with that of the period before. */
+function comparison(period, { name, value, text }, now, previousTotal) {
+  const line = (trend, ...children) => h("p", { class: "soft small today-trend", "data-trend": trend }, children);
+  if (previousTotal.offered_ms === 0) return line(null, t("today.nothing"));
+  const before = value([previousTotal]);
+  const compared = h("span", {}, t(`today.${period}_compared`, { value: text(before) }));
+  if (now === null || text(now) === text(before)) return line(null, compared);
+  const trend = now > before ? "up" : "down";
+  const hasRatio = before > 0 && name !== "utilisation";
+  const change = hasRatio && h("b", {}, `${now > before ? "+" : ""}${percent(now / before - 1)}`);
+  return line(trend, icon(trend), change, compared);
 }

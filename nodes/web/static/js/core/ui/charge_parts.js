@@ -1,6 +1,6 @@
 // What the operator's and the driver's lists of charges share: reading pages, periods, and the cells of a row.
 
-import { capital, duration, energy, money } from "../format.js";
+import { capital, duration, energy, formatter, money } from "../format.js";
 import { language, t } from "../i18n.js";
 import { addStyles } from "../page.js";
 import { points } from "../point_store.js";
@@ -16,7 +16,7 @@ const PAGE = 50;
 const MONTHS = 24; // that a statement offers; the address may name an earlier one
 const TONES = { running: "busy", waiting: "warn", invalid: "bad" };
 
-/** As `usePages`, for the charges that pass the API's filters; the result also has their `totals`. Null reads nothing. */
+/** As `usePages`, for the charges that pass the API's filters; the result also has their `totals`. Falsy filters read nothing. */
 export function useCharges(filters) {
   const list = usePages(filters && "/v1/charges", { ...filters, limit: PAGE }, undefined, { totals: false });
   const byId = new Map(list.items.map((charge) => [charge.id, charge])); // one that has ended meanwhile comes again
@@ -76,7 +76,7 @@ export const costOf = (charge) => money(charge.cost_minor, charge.currency);
 /** Return a date with its time; with the year unless that is the present one. */
 export function dateTime(ms, timeZone) {
   const year = localText(ms, timeZone).slice(0, 4) === localText(now(), timeZone).slice(0, 4) ? undefined : "numeric";
-  return new Date(ms).toLocaleString(language(), {
+  return formatter(Intl.DateTimeFormat, {
     year,
     month: "short",
     day: "numeric",
@@ -84,7 +84,7 @@ export function dateTime(ms, timeZone) {
     minute: "2-digit",
     hourCycle: "h23",
     timeZone,
-  });
+  }).format(ms);
 }
 
 /** Return the mark of a charge that isn't simply billed, or null. */

@@ -1,14 +1,19 @@
 // The section "Needs attention": open alerts, each with a link to where it is dealt with.
 
-import { confirm } from "../../core/dialog.js";
-import { actionButton, caption, h, keyed, linkButton, setChildren, setProp, setText } from "../../core/dom.js";
+import { h } from "preact";
+import { useLayoutEffect } from "preact/hooks";
+import { address } from "../../core/address.js";
+import { call, query } from "../../core/api.js";
 import { energy, joinFacts, moment, quantity } from "../../core/format.js";
 import { t, tOrNull } from "../../core/i18n.js";
-import { icon } from "../../core/icons.js";
-import { addStyles } from "../../core/lazy_view.js";
-import { address, section, statusNote } from "../../core/page_parts.js";
+import { addStyles } from "../../core/page.js";
 import { toastError } from "../../core/problems.js";
-import { confirmClock, dismissAlert, followAlerts } from "./alerts.js";
+import { confirm } from "../../core/ui/dialog.js";
+import { actionButton, caption, linkButton } from "../../core/ui/elements.js";
+import { useShowMore } from "../../core/ui/hooks.js";
+import { icon } from "../../core/ui/icons.js";
+import { Section, statusNote } from "../../core/ui/page_parts.js";
+import { useAlerts } from "./alerts.js";
 
 await addStyles("alerts.css");
 
@@ -50,6 +55,7 @@ const URGENCY = [
 
 const OF_STATEMENTS = ["bill_disputed", "month_ahead", "totals_differ"];
 const DOUBTS = ["doubtful_bill", "stop_missing"];
+const DISMISSIBLE = [...DOUBTS, "bills_misdated", "database_restored"];
 
 function hrefOf({ kind, subject, node, details }) {
   if (DOUBTS.includes(kind) && subject !== (details.station_id ?? node)) return address("charges", subject);
@@ -60,83 +66,63 @@ function hrefOf({ kind, subject, node, details }) {
   return details.point_name && subject !== node ? address("points", subject) : address("servers");
 }
 
-function fillRow(row, alert) {
-  const { kind, subject, details } = alert;
-  const key = `alert.${kind === "station_offline" && details.last_seen_ms === null ? "never_seen" : kind === "disk_filling" && subject !== alert.node ? "archive_filling" : kind}`;
-  const values = {
-    subject,
-    node: alert.node,
-    name: details.point_name,
-    station: details.station_id ?? details.point_name,
-    bill: details.bill_id,
-    fault: details.fault?.replace(/^station: /, ""),
-    energy: details.energy_wh ? energy(details.energy_wh) : t("alert.a_charge"),
-    free: quantity((details.free_bytes ?? 0) / 1e6, 0),
-  };
-  row.dataset.alert = alert.id;
-  row.dataset.node = alert.node;
-  const [, dismissButton, clockButton] = row.children;
-  dismissButton.hidden = ![...DOUBTS, "bills_misdated", "database_restored"].includes(kind);
-  clockButton.hidden = kind !== "clock_in_doubt";
-  setProp(row.firstChild, "href", hrefOf(alert));
-  setText(row.querySelector("strong"), tOrNull(key, values) ?? alert.text);
-  setText(
-    row.querySelector("small"),
-    joinFacts([
-      t("alert.since", { moment: moment(details.last_seen_ms ?? alert.since_ms) }),
-      tOrNull(`${key}.advice`, values),
-    ]),
+/** Return the key of an alert's text. Two kinds have a second wording. */
+function textKey({ kind, subject, node, details }) {
+  if (kind === "station_offline" && details.last_seen_ms === null) return "alert.never_seen";
+  return kind === "disk_filling" && subject !== node ? "alert.archive_filling" : `alert.${kind}`;
+}
+
+const textValues = ({ subject, node, details }) => ({
+  subject,
+  node,
+  name: details.point_name,
+  station: details.station_id ?? details.point_name,
+  bill: details.bill_id,
+  fault: details.fault?.replace(/^station: /, ""),
+  energy: details.energy_wh ? energy(details.energy_wh) : t("alert.a_charge"),
+  free: quantity((details.free_bytes ?? 0) / 1e6, 0),
+});
+
+async function dismiss({ id }) {
+  if (await confirm(t("alert.dismiss_ask"), t("unassigned.dismiss")))
+    call("DELETE", `/v1/alerts/${encodeURIComponent(id)}`).catch(toastError);
+}
+
+/** Tell a server that its clock is right. The server refuses if this device's clock differs. */
+async function confirmClock({ node }) {
+  if (await confirm(t("alert.confirm_clock_ask"), t("alert.confirm_clock")))
+    call("POST", `/v1/clock/confirm${query({ node })}`, { body: { now_ms: Date.now() } }).catch(toastError);
+}
+
+function Alert({ alert, linkRef }) {
+  const [key, values] = [textKey(alert), textValues(alert)];
+  const since = t("alert.since", { moment: moment(alert.details.last_seen_ms ?? alert.since_ms) });
+  const title = h("strong", {}, tOrNull(key, values) ?? alert.text);
+  const text = h("span", {}, title, caption(joinFacts([since, tOrNull(`${key}.advice`, values)])));
+  return h(
+    "li",
+    {},
+    h("a", { ref: linkRef, href: hrefOf(alert) }, icon("warn"), text, icon("next")),
+    DISMISSIBLE.includes(alert.kind) && linkButton(t("unassigned.dismiss"), () => dismiss(alert)),
+    alert.kind === "clock_in_doubt" && linkButton(t("alert.confirm_clock"), () => confirmClock(alert)),
   );
 }
 
-/** Fill `root` with the section. Returns a function that ends it. */
-export function alertList(root) {
-  let alerts = [];
-  let most = AT_FIRST;
-  const note = statusNote();
-  const list = h("ul", { class: "card alert-list", hidden: true });
-  const calm = h("p", { class: "card alert-none", role: "status" }, t("loading"));
-  const all = actionButton([], showAll, { class: "older", hidden: true });
-  setChildren(root, section(t("alert.title"), {}, note.element, list, calm, all));
-
-  function newRow() {
-    const link = h("a", {}, icon("warn"), h("span", {}, h("strong", {}), caption()), icon("next"));
-    const dismiss = async () => {
-      if (await confirm(t("alert.dismiss_ask"), t("unassigned.dismiss")))
-        dismissAlert(row.dataset.alert).catch(toastError);
-    };
-    const believe = async () => {
-      if (await confirm(t("alert.confirm_clock_ask"), t("alert.confirm_clock")))
-        confirmClock(row.dataset.node).catch(toastError);
-    };
-    const buttons = [linkButton(t("unassigned.dismiss"), dismiss), linkButton(t("alert.confirm_clock"), believe)];
-    const row = h("li", {}, link, ...buttons);
-    return row;
-  }
-
-  function showAll() {
-    most = Infinity;
-    draw();
-    list.children[AT_FIRST]?.firstChild.focus();
-  }
-
-  function draw() {
-    list.hidden = alerts.length === 0;
-    all.hidden = alerts.length <= most;
-    setText(all, t("alert.all", { count: quantity(alerts.length) }));
-    keyed(list, alerts.slice(0, most), ({ id }) => id, newRow, fillRow);
-  }
-
-  function show(items, missing) {
-    alerts = [...items].sort((a, b) => URGENCY.indexOf(b.kind) - URGENCY.indexOf(a.kind));
-    note.missing(missing);
-    calm.hidden = items.length > 0;
-    setText(calm, t(missing.length > 0 ? "alert.none_known" : "alert.none"));
-    draw();
-  }
-
-  return followAlerts(show, (error) => {
-    note.failed(error);
-    calm.hidden = true;
-  });
+/** The section. */
+export function AlertList() {
+  const reading = useAlerts();
+  const { count, showMore, refAt } = useShowMore(AT_FIRST);
+  useLayoutEffect(() => void reading.refresh(), []); // the navigation may have read the alerts a while ago
+  const alerts = (reading.data?.items ?? []).toSorted((a, b) => URGENCY.indexOf(b.kind) - URGENCY.indexOf(a.kind));
+  const rows = alerts.slice(0, count).map((alert, at) => h(Alert, { key: alert.id, alert, linkRef: refAt(at) }));
+  const calm = { loading: t("loading"), whole: t("alert.none"), partial: t("alert.none_known") }[reading.state];
+  return h(
+    Section,
+    { title: t("alert.title") },
+    statusNote(reading),
+    alerts.length > 0 && h("ul", { class: "card alert-list" }, rows),
+    h("p", { class: "card alert-none", role: "status", hidden: alerts.length > 0 || !calm }, calm),
+    alerts.length > count &&
+      actionButton(t("alert.all", { count: quantity(alerts.length) }), showMore, { class: "older" }),
+  );
 }

@@ -1,63 +1,54 @@
 // Dialogs in which an operator corrects or refunds a bill, or bills energy that fitted no charge. Each ends at the new receipt,
 // unless it is given `onIssued`.
 
+import { h } from "preact";
 import { readEnergy, readPrice, writeEnergy, writePrice } from "../../core/amounts.js";
 import { call, get } from "../../core/api.js";
-import { askForFields, confirm } from "../../core/dialog.js";
-import { actionButton, h, setText } from "../../core/dom.js";
-import { formField, needed, optional } from "../../core/form_field.js";
-import { energy, moment, money } from "../../core/format.js";
+import { energy, joinFacts, moment, money } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { isOperator, mayManage } from "../../core/identity.js";
 import { points } from "../../core/point_store.js";
+import { askForFields, confirm } from "../../core/ui/dialog.js";
+import { actionButton } from "../../core/ui/elements.js";
+import { needed, optional } from "../../core/ui/form.js";
 import { zoneOf } from "../../core/zones.js";
 import { settledName } from "../drivers/driver_name.js";
 import { stationPath } from "../stations/stations.js";
 
 const CHARGES_OFFERED = 20;
 
-const field = (name, props) => formField({ id: `bill-${name}`, label: t(`bill.${name}`), ...props });
-const energyField = (wh, check = readEnergy) =>
-  field("energy", { check, inputmode: "decimal", value: wh === null ? "" : writeEnergy(wh) });
+const field = (name, props) => ({ id: `bill-${name}`, label: t(`bill.${name}`), ...props });
+const energyField = (wh) =>
+  field("energy", { check: readEnergy, inputmode: "decimal", value: wh === null ? "" : writeEnergy(wh) });
+const showReceipt = (bill) => location.assign(`#/receipt/${bill.id}`);
 
 /** Ask for the fields and a reason, show the amount, and send them. `bodyOf(values)` returns the request's body, or an error text. */
-async function issue({
-  title,
-  hint,
-  path,
-  fields,
-  bodyOf,
-  onIssued = (bill) => (location.hash = `#/receipt/${bill.id}`),
-}) {
+async function issue({ title, hint, path, fields, bodyOf, onIssued = showReceipt }) {
   const all = { ...fields, reason: field("reason", { check: needed, maxlength: 255 }) };
-  async function send(values, error) {
+  async function send(values, form) {
     const body = bodyOf(values);
-    setText(error, typeof body === "string" ? body : "");
-    if (typeof body === "string") return null;
+    if (typeof body === "string") return form.fail(body);
     if (body.driver_id) {
-      body.driver_id = await settledName(body.driver_id);
+      body.driver_id = await settledName(body.driver_id, { asksIfNew: true });
       if (body.driver_id === null) return null;
     }
     const { data: draft } = await call("POST", path, { body: { ...body, preview: true } });
-    const question = t("bill.ask", {
-      name: draft.driver_id,
-      amount: money(draft.incl_minor, draft.currency),
-      energy: energy(draft.energy_wh),
-    });
-    const doubt =
-      draft.most_wh === null
-        ? null
-        : h("p", { class: "note bad" }, t("bill.too_much", { most: energy(draft.most_wh) }));
-    if (!(await confirm(question, t("bill.issue"), t("cancel"), doubt))) return null;
+    if (!(await confirmBill(draft))) return null;
     return (await call("POST", path, { body })).data; // nodes answer a repeated request with the same bill
   }
   const issued = await askForFields(title, hint, all, t("bill.check"), send);
   if (issued !== null) onIssued(issued.bill);
 }
 
+function confirmBill({ driver_id: name, incl_minor: minor, currency, energy_wh: energyWh, most_wh: mostWh }) {
+  const question = t("bill.ask", { name, amount: money(minor, currency), energy: energy(energyWh) });
+  const doubt = mostWh !== null && h("p", { class: "note bad" }, t("bill.too_much", { most: energy(mostWh) }));
+  return confirm(question, t("bill.issue"), t("cancel"), doubt);
+}
+
 /** Change a bill's energy or driver, or take back its refunds. */
 function correct(bill, onIssued) {
-  const revoke = field("revoke", { type: "checkbox", check: () => (revoke.input.checked ? { value: true } : {}) });
+  const revoke = field("revoke", { type: "checkbox", check: (isTicked) => (isTicked ? { value: true } : {}) });
   const fields = {
     energy_wh: energyField(bill.energy_wh),
     driver_id: field("driver", { check: needed, maxlength: 100, value: bill.driver_id }),
@@ -82,15 +73,8 @@ function refund(bill, onIssued) {
   const { currency, incl_minor: totalMinor } = bill;
   function check(text) {
     const result = readPrice(text, currency);
-    return result.value === 0 || result.value > totalMinor
-      ? {
-          flaw: t("amount.range", {
-            typed: text,
-            least: writePrice(1, currency),
-            most: writePrice(totalMinor, currency),
-          }),
-        }
-      : result;
+    const range = { typed: text, least: writePrice(1, currency), most: writePrice(totalMinor, currency) };
+    return result.value === 0 || result.value > totalMinor ? { flaw: t("amount.range", range) } : result;
   }
   const fields = {
     refund_minor: field("amount", {
@@ -112,32 +96,24 @@ function refund(bill, onIssued) {
   });
 }
 
+/** Resolve to the options of the latest charges that were billed at a point, until a day after a report. */
+async function chargeOptions(pointId, report) {
+  const filters = { point_id: pointId, current: true, time: "ended", until_ms: report.last_ms + 86_400_000 };
+  const { items } = await get("/v1/bills", { ...filters, limit: CHARGES_OFFERED, totals: false });
+  const describe = (bill) =>
+    joinFacts([
+      moment(bill.started_ms, zoneOf(bill)),
+      bill.driver_id,
+      energy(bill.energy_wh),
+      money(bill.incl_minor, bill.currency),
+    ]);
+  return items.filter((bill) => bill.session_id !== null).map((bill) => [bill.session_id, describe(bill)]);
+}
+
 /** Bill a station's report: to a driver, or with a charge that was billed at its point. */
 export async function assign(station, report, cards) {
   const pointId = station.connectors[report.connector]?.point_id ?? null;
-  const { items } =
-    pointId === null
-      ? { items: [] }
-      : await get("/v1/bills", {
-          point_id: pointId,
-          current: true,
-          time: "ended",
-          until_ms: report.last_ms + 86_400_000,
-          limit: CHARGES_OFFERED,
-          totals: false,
-        });
-  const charges = items
-    .filter((bill) => bill.session_id !== null)
-    .map((bill) => [
-      bill.session_id,
-      [
-        moment(bill.started_ms, zoneOf(bill)),
-        bill.driver_id,
-        energy(bill.energy_wh),
-        money(bill.incl_minor, bill.currency),
-      ].join(" · "),
-    ]);
-  const isOwnBill = () => fields.session_id.input.value === "";
+  const charges = pointId === null ? [] : await chargeOptions(pointId, report);
   const ofNode = points
     .all()
     .filter(({ node }) => node === station.node)
@@ -146,17 +122,17 @@ export async function assign(station, report, cards) {
     session_id: field("charge", {
       options: [["", t("bill.own")], ...charges],
       check: optional(needed),
-      onchange: () => (fields.driver_id.element.hidden = !isOwnBill()),
+      isShown: () => charges.length > 0,
     }),
     driver_id: field("driver", {
-      check: (text) => (isOwnBill() ? needed(text) : {}),
+      check: needed,
       maxlength: 100,
-      value: cards.find((card) => card.id_tag === report.id_tag)?.driver_id ?? "",
+      value: cards.find((card) => card.id_tag === report.id_tag)?.driver_id,
+      isShown: (inputs) => !inputs.session_id,
     }),
     ...(pointId === null && { point_id: field("point", { options: [["", ""], ...ofNode], check: needed }) }),
     energy_wh: energyField(report.energy_wh),
   };
-  fields.session_id.element.hidden = charges.length === 0;
   const path = stationPath(station, `/unassigned/${report.number}/assign`);
   return issue({
     title: t("bill.assign", { id: station.id }),
@@ -173,6 +149,6 @@ export function correctionButtons(bill, onIssued = undefined) {
     return [];
   return [
     actionButton(t("receipt.correct"), () => correct(bill, onIssued)),
-    actionButton(t("receipt.refund"), () => refund(bill, onIssued)),
+    bill.incl_minor > 0 && actionButton(t("receipt.refund"), () => refund(bill, onIssued)),
   ];
 }

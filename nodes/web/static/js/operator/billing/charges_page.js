@@ -1,9 +1,16 @@
 // The operator's list of all charges of the network, with filters, totals and export.
 
+import { h } from "preact";
+import { useLayoutEffect, useMemo } from "preact/hooks";
+import { address, setQuery } from "../../core/address.js";
 import { Problem } from "../../core/api.js";
+import { joinWords, quantity } from "../../core/format.js";
+import { language, t } from "../../core/i18n.js";
+import { mayManage } from "../../core/identity.js";
+import { points } from "../../core/point_store.js";
+import { now } from "../../core/server_time.js";
 import {
   amounts,
-  chargeList,
   costOf,
   count,
   dateTime,
@@ -15,233 +22,173 @@ import {
   pointName,
   stateTag,
   sum,
-} from "../../core/charge_parts.js";
-import { h, setChildren, setText, smallText } from "../../core/dom.js";
-import { downloadButton } from "../../core/download.js";
-import { endAll } from "../../core/emitter.js";
-import { joinWords, quantity } from "../../core/format.js";
-import { language, t } from "../../core/i18n.js";
-import { emptyState } from "../../core/icons.js";
-import { mayManage } from "../../core/identity.js";
-import { lazyView } from "../../core/lazy_view.js";
-import {
-  address,
-  dataTable,
-  figureTile,
-  filterBar,
-  olderButton,
-  pageHeader,
-  poll,
-  setQuery,
-  statusNote,
-  tableColumn,
-  tiles,
-  twoLines,
-} from "../../core/page_parts.js";
-import { onPoints, points } from "../../core/point_store.js";
-import { now } from "../../core/server_time.js";
+  useCharges,
+} from "../../core/ui/charge_parts.js";
+import { DataTable, tableColumn } from "../../core/ui/data_table.js";
+import { downloadButton } from "../../core/ui/download.js";
+import { smallText } from "../../core/ui/elements.js";
+import { filterBar, selectFilter, textFilter, useFilters } from "../../core/ui/filter_bar.js";
+import { useGet, useRead } from "../../core/ui/hooks.js";
+import { emptyState } from "../../core/ui/icons.js";
+import { LazyView } from "../../core/ui/lazy_view.js";
+import { figureTile, olderButton, PageHeader, statusNote, tiles, twoLines } from "../../core/ui/page_parts.js";
 import { localText, midnight, OWN_ZONE, zoneOf } from "../../core/zones.js";
-import { followNodes, nodeStates } from "../cluster.js";
-import { companyFilter } from "../company_filter.js";
+import { useCompany } from "../parts/company_filter.js";
 import { readSites } from "../sites/sites.js";
-import { totalsTable } from "./totals_table.js";
+import { TotalsTable } from "./totals_table.js";
 
-const REFRESH_MS = 20_000;
 const PERIODS = ["today", "month", "last_month", "all", "range"];
 const DATE = /^(19[7-9]|2\d\d)\d-\d\d-\d\d$/; // a year that is still being typed is no date
+const NO_CARD = /[^ -~]|.{37}/;
+const DEFAULTS = {
+  period: "month",
+  from: "",
+  until: "",
+  driver: "",
+  match: "",
+  card: "",
+  point: "",
+  site: "",
+  zone: "",
+  by: "",
+};
 const loadCharge = () => import("./charge_view.js");
 
 let listAddress = address("charges", null); // where a charge's page leads back to
 
-export function view(root, { id, query: asked }) {
-  if (id === null) return listView(root, asked);
-  return lazyView(root, loadCharge, id, listAddress);
+/** The list, or the charge with this id. */
+export const View = ({ id, query }) =>
+  id === null ? h(ChargesPage, { query }) : h(LazyView, { load: loadCharge, id, listAddress });
+
+function ChargesPage({ query }) {
+  // A link to the charges of a driver or card means all of them. A point or site says itself whose it is.
+  const isOfSomething = ["driver", "card", "point", "site"].some((name) => query[name]);
+  const company = useCompany({ wanted: query.company ?? (isOfSomething ? "" : undefined) });
+  const filters = useFilters({ ...query, period: firstPeriod(query, isOfSomething) }, DEFAULTS);
+  const { values } = filters;
+  useLayoutEffect(() => {
+    // Also the defaults: without them, an address with a filter means all time and all companies.
+    setQuery({ period: values.period, company: company.name });
+    listAddress = location.hash;
+  }, [values, company.name]);
+
+  const zone = zoneOf({ time_zone: values.zone || OWN_ZONE }) ?? OWN_ZONE;
+  const wanted = apiFilters(values, company, zone);
+  const mistake = mistakeIn(wanted);
+  const list = useCharges(mistake === null && wanted);
+  const totals = useGet(mistake === null && values.by && "/v1/totals", { ...wanted, by: values.by });
+  const details = values.by
+    ? h(TotalsTable, { totals, filters: { ...values, company: company.name } })
+    : h("div", { class: "charge-results charge-list" }, chargeTable(list, zone), olderButton(list));
+  const save = downloadButton(t("charges.export"), () => exportOf(wanted, values.by, zone), { class: "primary" });
+  return [
+    h(PageHeader, { title: t("page.charges"), actions: [company.choice, save] }),
+    h(ChargeFilters, { filters }),
+    statusNote([{ error: mistake }, list, totals]),
+    mistake === null && list.state !== "failed" && h("div", { class: "charge-results" }, summary(list, zone), details),
+  ];
 }
 
-function listView(root, asked) {
-  const list = chargeList();
-  const zone = () => zoneOf({ time_zone: bar.values().zone || OWN_ZONE }) ?? OWN_ZONE;
-  const select = (name, options, initial) => ({ name, label: t(`charges.${name}`), options, initial });
-  const any = (name) => [["", t(`charges.any_${name}`)]];
-  const isOfSomething = ["driver", "card", "point", "site"].some((name) => asked[name]);
-  // A link to the charges of a driver or card means all of them. A point or site says itself whose it is.
-  const company = companyFilter(read, { wanted: asked.company ?? (isOfSomething ? "" : undefined) });
-  const period = PERIODS.includes(asked.period)
-    ? asked.period
-    : asked.from || asked.until
-      ? "range"
-      : isOfSomething
-        ? "all"
-        : "month";
-  const bar = filterBar(
-    [
-      select(
-        "period",
-        PERIODS.map((each) => [each, t(`charges.period.${each}`)]),
-        "month",
-      ),
-      { name: "from", label: t("charges.from"), type: "date" },
-      { name: "until", label: t("charges.until"), type: "date" },
-      { name: "driver", label: t("charges.driver"), type: "search", placeholder: t("charges.driver_hint") },
-      select("match", [
-        ["", t("charges.match_part")],
-        ["whole", t("charges.match_whole")],
-      ]),
-      { name: "card", label: t("charges.card"), placeholder: t("charges.card_hint") },
-      select("point", any("point")),
-      select("site", any("site")),
-      select("zone", [["", OWN_ZONE]]),
-      select(
-        "by",
-        ["", "driver", "point"].map((each) => [each, t(`charges.by_${each || "charge"}`)]),
-      ),
-    ],
-    { ...asked, period },
-    read,
-  );
-  bar.element.classList.add("charge-filters");
-  const figures = ["count", "energy", "amount"].map((name) => figureTile(t(`charges.${name}`)));
-  const table = dataTable({
+function firstPeriod({ period, from, until }, isOfSomething) {
+  if (PERIODS.includes(period)) return period;
+  if (from || until) return "range";
+  return isOfSomething ? "all" : "month";
+}
+
+/** Return the API's filters for those of the page. */
+const apiFilters = ({ driver, match, card, point, site, ...period }, company, zone) => ({
+  ...span(period, zone),
+  ...(!point && !site && company.query),
+  [match === "whole" ? "driver_id" : "driver_contains"]: driver,
+  id_tag: card,
+  point_id: point,
+  site_id: site,
+});
+
+/** Return why nodes would refuse these filters, or null. */
+function mistakeIn({ from_ms: fromMs, until_ms: untilMs, id_tag: card }) {
+  const detail = (untilMs <= fromMs && t("charges.backwards")) || (NO_CARD.test(card) && t("charges.bad_card"));
+  return detail ? new Problem(422, { detail }, null) : null;
+}
+
+function ChargeFilters({ filters }) {
+  const { period, driver, site, zone } = filters.values;
+  const sites = useRead("sites", () => readSites()).data?.items ?? [];
+  const select = (name, options) => selectFilter(filters, name, t(`charges.${name}`), options);
+  const input = (name, props) => textFilter(filters, name, t(`charges.${name}`), props);
+  const orAny = (name, options) => [["", t(`charges.any_${name}`)], ...options];
+  const { pointOptions, zones } = useMemo(offeredByPoints, [points.count()]); // sorting thousands of names is slow
+  const matches = [
+    ["", t("charges.match_part")],
+    ["whole", t("charges.match_whole")],
+  ];
+  const fields = [
+    select(
+      "period",
+      PERIODS.map((each) => [each, t(`charges.period.${each}`)]),
+    ),
+    period === "range" && [input("from", { type: "date" }), input("until", { type: "date" })],
+    input("driver", { type: "search", placeholder: t("charges.driver_hint") }),
+    driver && select("match", matches),
+    input("card", { placeholder: t("charges.card_hint") }),
+    select("point", orAny("point", pointOptions)),
+    (site || sites.length > 0) && select("site", orAny("site", byName(sites))),
+    (zone || zones.length > 0) && select("zone", [["", OWN_ZONE], ...zones.map((each) => [each, each])]),
+    select(
+      "by",
+      ["", "driver", "point"].map((each) => [each, t(`charges.by_${each || "charge"}`)]),
+    ),
+  ];
+  return filterBar(filters, fields, "charge-filters");
+}
+
+/** Return the options of the user's points, and those of their time zones that aren't the browser's. */
+function offeredByPoints() {
+  const own = points.all().filter(({ node }) => mayManage(node));
+  const zones = new Set(own.map(zoneOf).filter((each) => each && each !== OWN_ZONE));
+  return { pointOptions: byName(own), zones: [...zones].sort() };
+}
+
+/** Return the figures of all charges that pass the filters, and what they are based on. */
+function summary({ totals, data }, zone) {
+  const figure = (name, value, note) => figureTile(t(`charges.${name}`), (data && value) || "–", note);
+  const unbilled = sum(totals, "unbilled");
+  const unbilledAmount = amounts(totals, "unbilled_minor");
+  return [
+    tiles(
+      figure("count", count(sum(totals, "charges"))),
+      figure("energy", `${quantity(sum(totals, "energy_wh") / 1000, 1)} kWh`),
+      figure("amount", amounts(totals), unbilledAmount && t("charges.of_which", { amount: unbilledAmount })),
+    ),
+    smallText(joinWords([t("charges.basis", { zone }), unbilled > 0 && t("charges.not_exported", { n: unbilled })])),
+  ];
+}
+
+function chargeTable({ items, state }, zone) {
+  const end = ({ ended_ms: ms }) => (ms === null ? t("charges.now") : dateTime(ms, zone));
+  const cost = (charge) => h("span", { class: "charge-cost" }, stateTag(charge), costOf(charge));
+  return h(DataTable, {
     label: t("page.charges"),
+    items,
+    state,
     columns: [
-      tableColumn("charges.end", (charge) =>
-        twoLines(charge.ended_ms === null ? t("charges.now") : dateTime(charge.ended_ms, zone()), lasted(charge)),
-      ),
-      tableColumn("charges.driver", (charge) => twoLines(charge.driver_id, charge.id_tag ?? "")),
+      tableColumn("charges.end", (charge) => twoLines(end(charge), lasted(charge))),
+      tableColumn("charges.driver", (charge) => twoLines(charge.driver_id, charge.id_tag)),
       tableColumn("charges.point", (charge) => twoLines(pointName(charge), charge.point_id)),
       tableColumn("charges.energy", energyOf, { numeric: true }),
-      tableColumn("charges.amount", (charge) => h("span", { class: "charge-cost" }, stateTag(charge), costOf(charge)), {
-        numeric: true,
-      }),
+      tableColumn("charges.amount", cost, { numeric: true }),
     ],
-    key: (charge) => charge.id,
     href: (charge) => address("charges", charge.id),
     empty: emptyState("bolt", t("charges.none")),
   });
-  const older = olderButton(async () => (await list.older()) && draw());
-  const status = statusNote();
-  const basis = smallText();
-  const each = h("div", { class: "charge-results charge-list" }, table.element, older);
-  const sums = h("div", {});
-  const results = h("div", { class: "charge-results" }, tiles(figures), basis, each, sums);
-  const save = downloadButton(t("charges.export"), exported, { class: "primary" });
-  setChildren(
-    root,
-    pageHeader({ title: t("page.charges"), actions: [company.element, save] }),
-    bar.element,
-    status.element,
-    results,
-  );
+}
 
-  function filters() {
-    const { driver, match, card, point, site } = bar.values();
-    return {
-      ...span(bar.values(), zone()),
-      ...(!point && !site && company.query()),
-      [match === "whole" ? "driver_id" : "driver_contains"]: driver.trim(),
-      id_tag: card.trim(),
-      point_id: point,
-      site_id: site,
-    };
-  }
-
-  function showFields() {
-    const { period: chosen, driver, site, zone: named } = bar.values();
-    const hasChoice = (name) => bar.field(name).options.length > 1;
-    const shown = {
-      from: chosen === "range",
-      until: chosen === "range",
-      match: driver,
-      site: site || hasChoice("site"),
-      zone: named || hasChoice("zone"),
-    };
-    for (const [name, isShown] of Object.entries(shown)) bar.field(name).closest("label").hidden = !isShown;
-  }
-
-  let turn = 0;
-  async function read() {
-    const mine = ++turn;
-    // Also the defaults: without them, an address with a filter means all time and all companies.
-    setQuery({ period: bar.values().period, company: company.name() });
-    listAddress = location.hash;
-    showFields();
-    const wanted = filters();
-    try {
-      if (wanted.until_ms <= wanted.from_ms) throw new Problem(422, { detail: t("charges.backwards") }, null);
-      if (/[^ -~]|.{37}/.test(wanted.id_tag)) throw new Problem(422, { detail: t("charges.bad_card") }, null);
-      const { by } = bar.values();
-      const values = { ...bar.values(), company: company.name() };
-      const [isLatest, totals] = await Promise.all([list.first(wanted), by && totalsTable(by, wanted, values)]);
-      if (!isLatest || mine !== turn) return;
-      each.hidden = by !== "";
-      setChildren(sums, totals || null);
-      draw();
-    } catch (error) {
-      results.hidden = true; // they are of other filters
-      status.failed(error);
-    }
-  }
-
-  function draw() {
-    const { totals } = list;
-    const unbilled = sum(totals, "unbilled");
-    results.hidden = false;
-    status.missing(list.missing);
-    figures[0].show(count(sum(totals, "charges")));
-    figures[1].show(`${quantity(sum(totals, "energy_wh") / 1000, 1)} kWh`);
-    figures[2].show(
-      amounts(totals) || "–",
-      amounts(totals, "unbilled_minor") && t("charges.of_which", { amount: amounts(totals, "unbilled_minor") }),
-    );
-    setText(
-      basis,
-      joinWords([t("charges.basis", { zone: zone() }), unbilled > 0 && t("charges.not_exported", { n: unbilled })]),
-    );
-    table.show(list.items, list.missing.length > 0 ? "partial" : "whole");
-    older.hidden = list.cursor === null;
-  }
-
-  function exported() {
-    const { by } = bar.values();
-    if (by !== "")
-      return {
-        path: "/v1/totals",
-        values: { ...filters(), by, format: "csv" },
-        name: fileName(t("charges.totals_file"), filters(), zone()),
-      };
-    const values = { ...filters(), all_nodes: true, time: "ended", current: true, format: "csv", time_zone: zone() };
-    return { path: "/v1/bills", values, name: fileName(t("charges.file"), filters(), zone()) };
-  }
-
-  let offered = 0;
-  function offerPoints() {
-    if (offered === points.count()) return;
-    offered = points.count();
-    const own = points.all().filter(({ node }) => mayManage(node));
-    const zones = new Set(own.map(zoneOf).filter((each) => each && each !== OWN_ZONE));
-    bar.offer("point", [...any("point"), ...byName(own)]);
-    bar.offer("zone", [["", OWN_ZONE], ...[...zones].sort().map((each) => [each, each])]);
-    showFields();
-  }
-
-  let sitesOf = "";
-  async function offerSites() {
-    if (sitesOf === nodeStates()) return;
-    sitesOf = nodeStates();
-    const { items: sites } = await readSites().catch(() => ({ items: [] }));
-    bar.offer("site", [...any("site"), ...byName(sites)]);
-    showFields();
-  }
-
-  // Reading again would drop older pages, or the focus in the totals.
-  const isSettled = () => list.pages > 1 || sums.firstChild !== null;
-  offerPoints();
-  return endAll([
-    company.end,
-    poll(() => isSettled() || read(), REFRESH_MS),
-    onPoints(offerPoints),
-    followNodes(offerSites),
-  ]);
+/** Return the request and the file's name of the export: the bills, or their totals `by` driver or point. */
+function exportOf(filters, by, zone) {
+  const name = fileName(t(by ? "charges.totals_file" : "charges.file"), filters, zone);
+  if (by) return { path: "/v1/totals", values: { ...filters, by, format: "csv" }, name };
+  const values = { ...filters, all_nodes: true, time: "ended", current: true, format: "csv", time_zone: zone };
+  return { path: "/v1/bills", values, name };
 }
 
 /** Return the options of points or sites. Equal names get their ids. */

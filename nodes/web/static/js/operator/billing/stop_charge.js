@@ -1,47 +1,42 @@
 // An operator ends a driver's charge.
 
+import { h } from "preact";
+import { useRef } from "preact/hooks";
 import { call, get } from "../../core/api.js";
-import { confirm } from "../../core/dialog.js";
-import { actionButton, buttonRow, h, softText, stack } from "../../core/dom.js";
 import { readTariff } from "../../core/estimate.js";
 import { energy } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { nameOfPoint, refreshPoint } from "../../core/point_store.js";
 import { toastError } from "../../core/problems.js";
+import { refreshResponses } from "../../core/responses.js";
 import { toast } from "../../core/toast.js";
+import { confirm } from "../../core/ui/dialog.js";
+import { actionButton, buttonLink, buttonRow, softText, stack } from "../../core/ui/elements.js";
 
 const CONFIRM_READS = 10;
 const CONFIRM_PAUSE_MS = 500;
 
-/** Ask, saying what a stop does at this point, and then stop the charge. Resolves to whether it is over. */
-export async function stopCharge(sessionId) {
+/** Ask, saying what a stop does at this point, and then stop the charge. */
+async function stopCharge(sessionId) {
   const path = `/v1/sessions/${sessionId}`;
-  try {
-    let session = await get(path);
-    const values = {
-      driver: session.driver_id,
-      point: nameOfPoint(session.point_id),
-      station: session.station_id,
-      energy: energy(session.energy_wh),
-    };
-    if (session.status === "ACTIVE") {
-      const link = await linkOf(session);
-      const effect = h("p", { class: link === "offline" ? "note bad" : "soft" }, t(`stop.${link}`, values));
-      const fee = link === "online" && (await hasIdleFee(session)) && softText(t("stop.idle_fee"));
-      if (!(await confirm(t("stop.ask", values), t("stop.button"), t("stop.no"), stack(effect, fee)))) return false;
-      session = (await call("POST", `${path}/stop?by=operator`, { body: {} })).data;
-      if (link === "offline") toast(t("stop.done_offline", values));
-      else {
-        session = await afterConfirmation(session);
-        tellEnd(session, "stop.done", values);
-      }
-    } else tellEnd(session, "stop.over", values);
-    refreshPoint(session.point_id).catch(() => {}); // events bring it, too
-    return !session.stop_pending;
-  } catch (error) {
-    toastError(error);
-    return false;
-  }
+  const session = await get(path);
+  const values = {
+    driver: session.driver_id,
+    point: nameOfPoint(session.point_id),
+    station: session.station_id,
+    energy: energy(session.energy_wh),
+  };
+  if (session.status === "ACTIVE") {
+    const link = await linkOf(session);
+    const effect = h("p", { class: link === "offline" ? "note bad" : "soft" }, t(`stop.${link}`, values));
+    const fee = link === "online" && (await hasIdleFee(session)) && softText(t("stop.idle_fee"));
+    if (!(await confirm(t("stop.ask", values), t("stop.button"), t("stop.no"), stack(effect, fee)))) return;
+    const { data: stopped } = await call("POST", `${path}/stop?by=operator`, { body: {} });
+    if (link === "offline") toast(t("stop.done_offline", values));
+    else tellEnd(await afterConfirmation(stopped), "stop.done", values);
+  } else tellEnd(session, "stop.over", values);
+  refreshPoint(session.point_id).catch(() => {}); // events bring it, too
+  await refreshResponses();
 }
 
 /** Resolve to a stopped session as soon as its station has confirmed the stop, or else after a few seconds. */
@@ -75,24 +70,18 @@ async function hasIdleFee({ tariff_id: tariffId }) {
   return Boolean(tariff?.summary.prices.some(({ kind, price }) => kind === "idle" && Number(price) > 0));
 }
 
-/** Return the button. `label` names it for screen readers; `onStopped` is called when the charge is over. */
-export function stopButton(sessionId, { label = null, onStopped = () => {} } = {}) {
-  let isBusy = false; // a disabled button would lose the focus, which the dialog gives back
-  async function onclick() {
-    if (isBusy) return;
-    isBusy = true;
-    if (await stopCharge(sessionId)) onStopped();
-    isBusy = false;
+/** The button. With a `label`, which names it for screen readers, its text is short. */
+export function StopButton({ sessionId, label, look = "danger" }) {
+  const isBusy = useRef(false); // a disabled button would lose the focus, which the dialog gives back
+  async function press() {
+    if (isBusy.current) return;
+    isBusy.current = true;
+    await stopCharge(sessionId).catch(toastError);
+    isBusy.current = false;
   }
-  return actionButton(t(label === null ? "stop.button" : "stop.short"), onclick, {
-    class: "danger",
-    "aria-label": label,
-  });
+  return actionButton(t(label ? "stop.short" : "stop.button"), press, { class: look, "aria-label": label });
 }
 
-/** Return what an operator sees of a running charge on its point's page. */
-export const operatorsCharge = (sessionId) =>
-  buttonRow(
-    stopButton(sessionId),
-    h("a", { class: "button", href: `#/operator/charges/${sessionId}` }, t("stop.show")),
-  );
+/** What an operator sees of a running charge on its point's page. */
+export const OperatorsCharge = ({ sessionId }) =>
+  buttonRow(h(StopButton, { sessionId }), buttonLink(`#/operator/charges/${sessionId}`, t("stop.show")));

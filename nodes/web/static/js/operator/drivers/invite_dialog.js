@@ -51,7 +51,7 @@ function askForName() {
 /** Resolve to a new invitation, or to null after `refuse(why)` or a cancelled question. */
 async function create(typed, refuse, isTyped = false) {
   try {
-    const name = await settledName(typed, isTyped);
+    const name = await settledName(typed, { asksIfKnown: isTyped });
     if (name === null) return null;
     return (
       await call("POST", "/v1/invitations", {

@@ -1,30 +1,22 @@
 // Form for a new point, or for the correction of one. A new one's input is kept until the point has been created.
 
+import { h } from "preact";
+import { useState } from "preact/hooks";
 import { readDegrees, readPower, readRate, writeDecimal, writePrice } from "../../core/amounts.js";
-import { choose, closingButton, confirm } from "../../core/dialog.js";
-import {
-  buttonRow,
-  disclosure,
-  elementsOf,
-  errorText,
-  h,
-  insteadOfDefault,
-  outcomeArea,
-  setChildren,
-  smallText,
-} from "../../core/dom.js";
-import { formField, needed, readFields } from "../../core/form_field.js";
-import { distance, folded, joinWords } from "../../core/format.js";
+import { folded } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { icon } from "../../core/icons.js";
-import { submit } from "../../core/outbox.js";
-import { metresBetween } from "../../core/point_facts.js";
-import { points } from "../../core/point_store.js";
+import { points, storePoint } from "../../core/point_store.js";
 import { CONNECTOR_IDS, connectorName } from "../../core/point_text.js";
 import { explain } from "../../core/problems.js";
-import { failureText, showProgress } from "../../core/progress.js";
+import { toast } from "../../core/toast.js";
+import { confirm } from "../../core/ui/dialog.js";
+import { buttonRow, disclosure, errorText, insteadOfDefault, outcomeArea, smallText } from "../../core/ui/elements.js";
+import { Field, needed, useForm } from "../../core/ui/form.js";
+import { icon } from "../../core/ui/icons.js";
+import { progressOrFailure, useRequest } from "../../core/ui/progress.js";
 import { OWN_ZONE } from "../../core/zones.js";
 import { tariffOfPrice } from "./exact_price.js";
+import { checkedPosition } from "./far_position.js";
 
 const ID = /^[a-z0-9]([a-z0-9-]{0,62}[a-z0-9])?$/;
 const CURRENCY = /^[A-Z]{3}$/;
@@ -40,213 +32,179 @@ const TERM_UNITS_S = {
   max_reservations: 1,
   max_reserved_s: 60,
 };
-const EMPTY = {
-  name: "",
+/** What names and locates a point. The next new point most likely has the same server, hardware and price. */
+const OWN_INPUTS = { name: "", id: "", address: "", lat: "", lon: "", isIdTyped: false };
+const newInputs = {
+  ...OWN_INPUTS,
   node: "",
-  id: "",
-  address: "",
-  lat: "",
-  lon: "",
   zone: OWN_ZONE,
   kw: "22",
   connector: "IEC_62196_T2",
   price: null,
   currency: "",
 };
-const newDraft = { ...EMPTY };
-let isIdTyped = false;
 
-/** Return `{element, offer}`. With a `point`, only what the user changes is sent. `offer()` updates the choice of nodes. */
-export function pointForm({ nodes = () => [], point = null, onSaved }) {
-  const before = point === null ? {} : textsOf(point);
-  /** @type {Record<string, string>} */
-  const draft = point === null ? newDraft : { ...before };
-  const isChanged = (name) => draft[name] !== before[name];
-  const outcome = outcomeArea();
-  const connectors = [...new Set([...CONNECTOR_IDS, draft.connector])].map((id) => [
-    id,
-    connectorName(CONNECTOR_IDS.includes(id) ? { connector: id } : point),
-  ]);
-  const zones = zoneOptions(draft.zone);
-  const tariff = point?.tariff_id?.split(".")[1];
-  const code = { class: "mono", spellcheck: "false", autocapitalize: "none" };
-  const amount = { inputmode: "decimal", spellcheck: "false" };
-  const degrees = (most) => ({ check: (text) => readDegrees(text, most), spellcheck: "false" }); // no `inputmode`: decimal keypads may lack the minus sign
-  const description = {
-    name: field("name", { check: (text) => needed(text, "new.needed"), required: true, maxlength: 200 }),
-    ...(point === null && {
-      node: field("node", { options: [] }),
-      id: field("id", {
+const tariffName = (point) => point?.tariff_id?.split(".")[1];
+
+/**
+ * The form of a `point`, which sends only what the user changes; without a point, that of a new point at one of the
+ * `nodes`. `onSaved()` is called afterwards.
+ */
+export function PointForm({ point = null, nodes = [], onSaved = () => {} }) {
+  const [before, setBefore] = useState(point === null ? {} : textsOf(point));
+  const form = useForm("new", point === null ? newInputs : { ...before });
+  const request = useRequest();
+  const [isBusy, setBusy] = useState(false);
+  const isChanged = (name) => form.values[name] !== before[name];
+  form.values.price ??= writeDecimal(1.89); // in the page's language
+  if (nodes.length > 0 && !nodes.includes(form.values.node)) form.values.node = nodes[0];
+
+  async function save() {
+    const values = readValues(form);
+    const body = values && (await bodyOf(values, form.values, isChanged, point));
+    if (body === null) return;
+    const { state, answer } = await request.send(
+      point === null
+        ? { kind: "create", method: "POST", path: "/v1/points", body }
+        : { kind: "change", method: "PATCH", path: `/v1/points/${point.id}`, body },
+    );
+    if (state !== "done") return;
+    storePoint(answer);
+    toast(t(point === null ? "operator.created" : "operator.changed", { name: answer.name }));
+    form.set(point === null ? OWN_INPUTS : textsOf(answer));
+    if (point !== null) setBefore(textsOf(answer));
+    onSaved();
+  }
+
+  async function press() {
+    if (isBusy) return;
+    setBusy(true);
+    await save().catch((error) => form.fail(explain(error)));
+    setBusy(false);
+  }
+
+  const label = point === null ? [icon("plus"), t("new.create")] : t("points.save");
+  return h(
+    "form",
+    { class: "card new-point", noValidate: true, onSubmit: insteadOfDefault(press) },
+    h(Description, { form, point, nodes, isChanged }),
+    point !== null && [disclosure(t("new.terms"), h(Terms, { form, isChanged })), smallText(t("new.keeps"))],
+    outcomeArea(form.error ? errorText(form.error) : progressOrFailure(request.entry)),
+    buttonRow(h("button", { type: "submit", class: "primary", "aria-disabled": isBusy }, label)), // keeps the focus
+  );
+}
+
+const pointField = (form, name, props) => h(Field, { form, name, label: t(`new.${name}`), ...props });
+
+function Description({ form, point, nodes, isChanged }) {
+  const field = (name, props) => pointField(form, name, props);
+  const inputs = form.values;
+  const tariff = tariffName(point);
+  const amount = { inputmode: "decimal", spellcheck: false };
+  const degrees = (most) => ({ check: (text) => readDegrees(text, most), spellcheck: false }); // no `inputmode`: decimal keypads may lack the minus sign
+  const connectorOption = (id) => [id, connectorName(CONNECTOR_IDS.includes(id) ? { connector: id } : point)];
+  const connectors = new Set([...CONNECTOR_IDS, point === null ? inputs.connector : (point.connector ?? "")]);
+  const currency = () => currencyOf(inputs, point);
+  function suggestId(name) {
+    if (point === null && !inputs.isIdTyped) form.set({ id: slug(name) });
+  }
+  function splitPosition() {
+    const [, lat, lon] = POSITION.exec(inputs.lat) ?? [];
+    if (lat !== undefined) form.set({ lat, lon });
+  }
+  return h(
+    "div",
+    { class: "fields" },
+    field("name", { check: (text) => needed(text, "new.needed"), onEdit: suggestId, required: true, maxlength: 200 }),
+    point === null && [
+      field("node", { options: nodes.map((id) => [id, id]) }),
+      field("id", {
         check: (text) => (ID.test(text) ? { value: text } : { flaw: t("new.id_rule") }),
+        onEdit: () => form.set({ isIdTyped: true }),
         required: true,
         maxlength: 64,
-        ...code,
+        class: "mono",
+        spellcheck: false,
+        autocapitalize: "none",
       }),
-    }),
-    address: field("address", { check: (text) => ({ value: text.trim() || null }), maxlength: 300 }),
-    lat: field("lat", { ...degrees(90), onchange: splitPosition }),
-    lon: field("lon", degrees(180)),
-    zone: field("zone", { options: zones }),
-    kw: field("kw", { check: (text) => (isChanged("kw") ? readPower(text) : {}), required: true, ...amount }),
-    connector: field("connector", { options: connectors }),
-    price: field("price", {
+    ],
+    field("address", { check: (text) => ({ value: text.trim() || null }), maxlength: 300 }),
+    field("lat", { ...degrees(90), onChange: splitPosition }),
+    field("lon", degrees(180)),
+    field("zone", { options: zoneOptions(point === null ? inputs.zone : (point.time_zone ?? "")) }),
+    field("kw", { check: (text) => (isChanged("kw") ? readPower(text) : {}), required: true, ...amount }),
+    field("connector", { options: [...connectors].map(connectorOption) }),
+    field("price", {
       check: (text) => (isChanged("price") || isChanged("currency") ? readRate(text, currency()) : {}),
       required: !tariff,
       placeholder: tariff && t("operator.tariff", { name: tariff }),
       ...amount,
     }),
-    currency: field("currency", {
+    field("currency", {
       check: () => (CURRENCY.test(currency()) ? { value: currency() } : { flaw: t("new.currency_rule") }),
       required: point !== null,
       maxlength: 3,
-      spellcheck: "false",
+      spellcheck: false,
       autocapitalize: "characters",
     }),
-  };
-  const readTerm = (name) => (text) =>
-    !isChanged(name)
-      ? {}
-      : /^\s*\d{1,6}\s*$/.test(text)
-        ? { value: Number(text) * TERM_UNITS_S[name] }
-        : { flaw: t("new.whole") };
-  const terms = Object.fromEntries(
-    Object.keys(point === null ? {} : TERM_UNITS_S).map((name) => [
-      name,
-      field(name, { check: readTerm(name), inputmode: "numeric" }),
-    ]),
   );
-  const fields = { ...description, ...terms };
-  const grid = (some) => h("div", { class: "fields" }, elementsOf(some));
-  const button = h(
-    "button",
-    { type: "submit", class: "primary" },
-    point === null ? [icon("plus"), t("new.create")] : t("points.save"),
-  );
-  const element = h(
-    "form",
-    { class: "card new-point", novalidate: true, onsubmit: insteadOfDefault(send) },
-    grid(description),
-    point !== null && [disclosure(t("new.terms"), grid(terms)), smallText(t("new.keeps"))],
-    outcome,
-    buttonRow(button),
-  );
-
-  function field(name, props) {
-    return formField({
-      id: `new-${name}`,
-      label: t(`new.${name}`),
-      value: draft[name] ?? writeDecimal(1.89),
-      oninput: ({ target }) => changed(name, target.value),
-      ...props,
-    });
-  }
-
-  /** Return the typed currency. For a new point, an empty field stands for the only currency of the node's points. */
-  function currency() {
-    const typed = draft.currency.trim().toUpperCase();
-    if (typed !== "" || point !== null) return typed;
-    const ofNode = points.all().filter((other) => other.node === draft.node);
-    return ofNode.every((other) => other.currency === ofNode[0].currency) ? (ofNode[0]?.currency ?? "") : "";
-  }
-
-  function fill(name, text) {
-    draft[name] = text;
-    fields[name].fill(text);
-  }
-
-  function splitPosition() {
-    const [, lat, lon] = POSITION.exec(draft.lat) ?? [];
-    if (lat === undefined) return;
-    fill("lat", lat);
-    fill("lon", lon);
-  }
-
-  function changed(name, value) {
-    draft[name] = value;
-    if (name === "name" && point === null && !isIdTyped) fill("id", slug(value));
-    if (name === "id") isIdTyped = true;
-  }
-
-  /**
-   * Return the parsed values, or null if any is invalid; then the errors are shown and the first such field has the
-   * focus.
-   */
-  function read() {
-    const values = readFields(fields);
-    if (values === null || (values.lat === null) === (values.lon === null)) return values;
-    const empty = values.lat === null ? fields.lat : fields.lon;
-    empty.refuse(t("new.place_rule"));
-    empty.reveal();
-    return null;
-  }
-
-  /** Return the request's body, or null if the user has answered a question with no. */
-  async function bodyOf(values) {
-    const ifChanged = (name) => (isChanged(name) ? values[name] : undefined);
-    const position = isChanged("lat") || isChanged("lon") ? await checkedPosition(values, point?.id) : {};
-    if (position === null) return null;
-    const { exact } = fields.price.read();
-    const to = `${draft.price} ${values.currency}`;
-    if (
-      tariff &&
-      values.price !== undefined &&
-      !(await confirm(t("operator.leave_tariff", { name: point.name, tariff, to }), t("operator.far_set", { to })))
-    )
-      return null;
-    return {
-      id: point !== null ? undefined : values.node === "" ? values.id : `${values.node}.${values.id}`,
-      name: ifChanged("name"),
-      location: { ...position, address: ifChanged("address") },
-      time_zone: ifChanged("zone"),
-      max_power_w: values.kw,
-      connector: ifChanged("connector"),
-      currency: draft.currency.trim() === "" ? undefined : ifChanged("currency"), // the node knows all of its points
-      terms: Object.fromEntries(Object.keys(terms).map((name) => [name, values[name]])),
-      ...(exact === undefined
-        ? { price_per_kwh_minor: values.price }
-        : { tariff: await tariffOfPrice(point?.node ?? values.node, exact, values.currency) }),
-    };
-  }
-
-  async function send() {
-    const values = read();
-    if (values === null) return;
-    const refuse = (text) => setChildren(outcome, errorText(text));
-    button.disabled = true;
-    const body = await bodyOf(values).catch((error) => refuse(explain(error)) && null);
-    if (body !== null) {
-      const entry = submit(
-        point === null
-          ? { kind: "create", method: "POST", path: "/v1/points", body }
-          : { kind: "change", method: "PATCH", path: `/v1/points/${point.id}`, body },
-      );
-      await showProgress(outcome, entry);
-      setChildren(outcome);
-      if (entry.state !== "done") refuse(failureText(entry));
-      else {
-        if (point === null) forgetDraft();
-        onSaved(entry.answer);
-      }
-    }
-    button.disabled = false;
-  }
-
-  function offer() {
-    const ids = nodes();
-    const { options } = fields.node.input;
-    if (ids.length === options.length && ids.every((id, at) => options[at].value === id)) return;
-    fields.node.offer(ids.map((id) => [id, id]));
-    draft.node = ids.includes(draft.node) ? draft.node : (ids[0] ?? "");
-    fields.node.fill(draft.node);
-  }
-  if (point === null) offer();
-  return { element, offer };
 }
 
-/** Clear what names and locates a point. The next one most likely has the same server, hardware and price. */
-function forgetDraft() {
-  Object.assign(newDraft, { name: "", id: "", address: "", lat: "", lon: "" });
-  isIdTyped = false;
+function Terms({ form, isChanged }) {
+  function termField([name, unitS]) {
+    const readWhole = (text) =>
+      /^\s*\d{1,6}\s*$/.test(text) ? { value: Number(text) * unitS } : { flaw: t("new.whole") };
+    return pointField(form, name, { check: (text) => (isChanged(name) ? readWhole(text) : {}), inputmode: "numeric" });
+  }
+  return h("div", { class: "fields" }, Object.entries(TERM_UNITS_S).map(termField));
+}
+
+/** Return the typed currency. For a new point, an empty field stands for the only currency of the node's points. */
+function currencyOf(inputs, point) {
+  const typed = inputs.currency.trim().toUpperCase();
+  if (typed !== "" || point !== null) return typed;
+  const ofNode = points.all().filter((other) => other.node === inputs.node);
+  return ofNode.every((other) => other.currency === ofNode[0].currency) ? (ofNode[0]?.currency ?? "") : "";
+}
+
+/** As `form.read`. A position needs both of its coordinates, or neither. */
+function readValues(form) {
+  const values = form.read();
+  if (values === null || (values.lat === null) === (values.lon === null)) return values;
+  return form.refuse(values.lat === null ? "lat" : "lon", t("new.place_rule"));
+}
+
+/** Resolve to the request's body, or to null if the user has answered a question with no. */
+async function bodyOf(values, inputs, isChanged, point) {
+  const ifChanged = (name) => (isChanged(name) ? values[name] : undefined);
+  const position = isChanged("lat") || isChanged("lon") ? await checkedPosition(values, point?.id) : {};
+  if (position === null) return null;
+  const hasPrice = values.price !== undefined;
+  if (hasPrice && !(await mayLeaveTariff(point, `${inputs.price} ${values.currency}`))) return null;
+  const exact = hasPrice ? readRate(inputs.price, values.currency).exact : undefined;
+  const price =
+    exact === undefined
+      ? { price_per_kwh_minor: values.price }
+      : { tariff: await tariffOfPrice(point?.node ?? values.node, exact, values.currency) };
+  return {
+    id: values.node ? `${values.node}.${values.id}` : values.id,
+    name: ifChanged("name"),
+    location: { ...position, address: ifChanged("address") },
+    time_zone: ifChanged("zone"),
+    max_power_w: values.kw,
+    connector: ifChanged("connector"),
+    currency: inputs.currency.trim() === "" ? undefined : ifChanged("currency"), // the node knows all of its points
+    terms: Object.fromEntries(Object.keys(TERM_UNITS_S).map((name) => [name, values[name]])),
+    ...price,
+  };
+}
+
+/** Resolve to whether the price `to` may replace a point's tariff, if the point has one. */
+function mayLeaveTariff(point, to) {
+  const tariff = tariffName(point);
+  return (
+    !tariff || confirm(t("operator.leave_tariff", { name: point.name, tariff, to }), t("operator.far_set", { to }))
+  );
 }
 
 /** Return a point as the texts of the form's fields. Under a tariff, the price is empty. */
@@ -275,26 +233,6 @@ export function slug(name) {
     .replace(/^-+/, "")
     .slice(0, 64)
     .replace(/-+$/, "");
-}
-
-const FAR_M = 300_000; // a position so far from all other points needs a confirmation
-
-/** Resolve to the position to save: this one, or with latitude and longitude swapped; null if the user goes back. */
-async function checkedPosition({ lat, lon }, id) {
-  const others = points.all().filter((point) => point.id !== id && point.location.lat !== null);
-  const nearest = (at) =>
-    others
-      .map((point) => ({ name: point.name, metres: metresBetween(at, point.location) }))
-      .reduce((a, b) => (b.metres < a.metres ? b : a));
-  if (lat === null || others.length === 0 || nearest({ lat, lon }).metres <= FAR_M) return { lat, lon };
-  const swapped = { lat: lon, lon: lat };
-  const isSwapped = Math.abs(lon) <= 90 && nearest(swapped).metres <= FAR_M;
-  const say = (key, at) => t(key, { name: nearest(at).name, distance: distance(nearest(at).metres) });
-  const choice = (name, isFirst) =>
-    closingButton(t(`far.${name}`), name, { class: isFirst ? "primary" : null, autofocus: name === "back" });
-  const choices = [isSwapped && choice("swap", true), choice("keep", !isSwapped), choice("back")];
-  const question = joinWords([say("far.ask", { lat, lon }), isSwapped && say("far.swapped", swapped)]);
-  return { swap: swapped, keep: { lat, lon } }[await choose(question, choices)] ?? null;
 }
 
 /** Return the options of a select of time zones, which include the present zone. */

@@ -1,131 +1,93 @@
 // Price field in the operator's table. Invalid input is not stored. A price that differs much from the old one has to
 // be confirmed, and so has one that replaces a tariff.
 
+import { h } from "preact";
+import { useState } from "preact/hooks";
+import { address } from "../../core/address.js";
 import { readRate, writeDecimal } from "../../core/amounts.js";
-import { confirm } from "../../core/dialog.js";
-import { caption, errorText, h, setChildren, setLink, setProp, setProps, setText } from "../../core/dom.js";
 import { readTariff } from "../../core/estimate.js";
 import { decimals, unitPrice } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { explain } from "../../core/problems.js";
-import { showProgress } from "../../core/progress.js";
+import { confirm } from "../../core/ui/dialog.js";
+import { caption, errorText } from "../../core/ui/elements.js";
+import { useRead } from "../../core/ui/hooks.js";
+import { Progress, useRequest } from "../../core/ui/progress.js";
 import { isOnlyPrice, tariffOfPrice } from "./exact_price.js";
+import { changePoint } from "./point_changes.js";
 
 const FACTOR_MAX = 10; // a price that is so many times higher or lower may have a misplaced decimal mark
 
-/**
- * Return `{element, show}`. `show(point)` shows its price, unless the user is typing; `change(point, body)` submits
- * a new one.
- */
-export function priceField(change) {
-  let point = null;
-  let exact = null; // {id, price} of a tariff that is only a price per kWh
-  const field = h("input", {
+/** The field. It shows a point's price, unless the user is typing. */
+export function PriceField({ point }) {
+  const { currency, tariff_id: tariffId } = point;
+  const [typed, setTyped] = useState(null);
+  const [flaw, setFlaw] = useState(null);
+  const [isBusy, setBusy] = useState(false); // one change at a time, so that they arrive in order
+  const request = useRequest();
+  const version = useRead(tariffId && ["tariff", tariffId], () => readTariff(tariffId)).data;
+  const inUnits = (minor) => minor / 10 ** decimals(currency);
+  const price = isOnlyPrice(version) ? Number(version.summary.prices[0].price) : inUnits(point.price_per_kwh_minor);
+  const tariff = !isOnlyPrice(version) && tariffId?.split(".")[1];
+
+  function edit(text) {
+    setTyped(text);
+    setFlaw(null);
+  }
+
+  /** @param {{value?: number, exact?: string}} wanted */
+  async function save({ value: minor, exact }) {
+    const next = Number(exact ?? inUnits(minor));
+    if (next === price || !(await confirmChange(point, tariff, price, next))) return;
+    const body =
+      exact === undefined
+        ? { price_per_kwh_minor: minor }
+        : { tariff: await tariffOfPrice(point.node, exact, currency) };
+    await changePoint(point, body, request.send);
+  }
+
+  async function onChange({ target }) {
+    const wanted = readRate(target.value, currency);
+    setBusy(true);
+    await pointerReleased(); // the Tab key that ended the input moves the focus first, too
+    setFlaw(wanted.flaw ?? (await save(wanted).catch(explain)));
+    setTyped(null);
+    setBusy(false);
+  }
+
+  const messageId = `price-${point.id}`;
+  const input = h("input", {
     class: "amount",
     inputmode: "decimal",
     autocomplete: "off",
-    spellcheck: "false",
-    oninput: clear,
-    onchange: typed,
-    onblur: restore,
-    onkeydown: undo,
+    spellcheck: false,
+    "aria-label": t("operator.price_of", { name: point.name }),
+    "aria-describedby": messageId,
+    "aria-invalid": flaw ? true : null,
+    value: typed ?? writeDecimal(price, decimals(currency)),
+    readOnly: isBusy,
+    onInput: ({ target }) => edit(target.value),
+    onKeyDown: ({ key }) => key === "Escape" && !isBusy && edit(null),
+    onBlur: () => isBusy || setTyped(null),
+    onChange,
   });
-  const currency = caption();
-  const tariff = h("a", { class: "small" });
-  const message = h("div", { class: "outcome" });
-  const element = h("div", { class: "priced" }, h("span", { class: "inline" }, field, currency), tariff, message);
+  const error = flaw && errorText(`${flaw} ${t("operator.stays", { price: unitPrice(price, currency) })}`);
+  return h(
+    "div",
+    { class: "priced" },
+    h("span", { class: "inline" }, input, caption(`${currency} / kWh`)),
+    tariff && h("a", { class: "small", href: address("tariffs", point.node) }, t("operator.tariff", { name: tariff })),
+    h("div", { class: "outcome", id: messageId }, request.isSending ? h(Progress, { entry: request.entry }) : error),
+  );
+}
 
-  const hasTariff = () => Boolean(point.tariff_id) && point.tariff_id !== exact?.id;
-  const present = () =>
-    point.tariff_id && !hasTariff() ? exact.price : point.price_per_kwh_minor / 10 ** decimals(point.currency);
-  const write = () => (field.value = writeDecimal(present(), decimals(point.currency)));
-
-  function clear() {
-    setChildren(message);
-    setProp(field, "aria-invalid", null);
-  }
-
-  function restore() {
-    if (!field.readOnly) write();
-  }
-
-  function undo({ key }) {
-    if (key !== "Escape" || field.readOnly) return;
-    clear();
-    write();
-  }
-
-  async function typed() {
-    const result = readRate(field.value, point.currency);
-    field.readOnly = true; // one change at a time, so that they arrive in order
-    await pointerReleased(); // the Tab key that ended the input moves the focus first, too
-    const flaw = result.flaw ?? (await submitPrice(result).catch(explain));
-    await readExact();
-    field.readOnly = false;
-    write();
-    if (flaw === undefined) return;
-    setChildren(message, errorText(`${flaw} ${t("operator.stays", { price: unitPrice(present(), point.currency) })}`));
-    setProp(field, "aria-invalid", "true");
-  }
-
-  /** @param {{value?: number, exact?: string}} price */
-  async function submitPrice({ value: minor, exact: text }) {
-    const price = Number(text ?? minor / 10 ** decimals(point.currency));
-    if (price === present() || !(await confirmChange(price))) return;
-    const entry = change(
-      point,
-      text === undefined
-        ? { price_per_kwh_minor: minor }
-        : { tariff: await tariffOfPrice(point.node, text, point.currency) },
-    );
-    await showProgress(message, entry);
-    setChildren(message);
-    if (entry.state === "done") point = entry.answer;
-  }
-
-  function confirmChange(price) {
-    const [from, to] = [present(), price].map((each) => unitPrice(each, point.currency));
-    if (hasTariff())
-      return confirm(
-        t("operator.leave_tariff", { name: point.name, tariff: tariffName(), to }),
-        t("operator.far_set", { to }),
-        t("operator.far_keep", { from: tariffName() }),
-      );
-    return (
-      !differsMuch(price, present()) ||
-      confirm(
-        t("operator.far", { name: point.name, from, to }),
-        t("operator.far_set", { to }),
-        t("operator.far_keep", { from }),
-      )
-    );
-  }
-
-  const tariffName = () => point.tariff_id.split(".")[1];
-
-  async function readExact() {
-    const version = hasTariff() ? await readTariff(point.tariff_id) : null;
-    if (isOnlyPrice(version)) exact = { id: version.id, price: Number(version.summary.prices[0].price) };
-    tariff.hidden = !hasTariff();
-    setLink(
-      tariff,
-      `#/operator/tariffs/${point.node}`,
-      tariff.hidden ? "" : t("operator.tariff", { name: tariffName() }),
-    );
-  }
-
-  return {
-    element,
-    show(now) {
-      point = now;
-      setProp(message, "id", `price-${point.id}`);
-      setProps(field, { "aria-describedby": message.id, "aria-label": t("operator.price_of", { name: point.name }) });
-      setText(currency, `${point.currency} / kWh`);
-      const refresh = () => document.activeElement !== field && restore();
-      refresh();
-      readExact().then(refresh);
-    },
-  };
+/** Resolve to whether a price may change. The user is asked if it replaces a `tariff`, or differs much. */
+function confirmChange({ name, currency }, tariff, price, next) {
+  const [from, to] = [unitPrice(price, currency), unitPrice(next, currency)];
+  const ask = (question, kept) =>
+    confirm(question, t("operator.far_set", { to }), t("operator.far_keep", { from: kept }));
+  if (tariff) return ask(t("operator.leave_tariff", { name, tariff, to }), tariff);
+  return !differsMuch(next, price) || ask(t("operator.far", { name, from, to }), from);
 }
 
 const differsMuch = (price, from) =>
