@@ -10,16 +10,20 @@ pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 LOADED = "performance.getEntriesByType('resource').map(({ name }) => name.split('/js/').pop())"
 PARTS = """async () => {
     const load = (name) => import(new URL(name, document.querySelector("script[type=module]").src));
-    const [parts, { chart }] = await Promise.all([load("core/page_parts.js"), load("operator/chart.js")]);
-    const columns = [{ label: "Name", cell: (name) => name }, { label: "Size", cell: (name) => name.length }];
-    const table = parts.dataTable({ label: "T", columns, key: String, href: (name) => parts.address("servers", name) });
-    const show = ({ q }) => table.show(["<b>a/b</b>", "Márcia"].filter((name) => name.includes(q)));
-    const bar = parts.filterBar([{ name: "q", label: "Find", type: "search" }], {}, show);
-    const series = [{ label: "Now", kind: "bars" }, { label: "Before", kind: "bars", color: "busy" }];
-    const plot = chart({ label: "Energy", series, formatY: (y) => `${y} kWh` });
-    document.querySelector(".page").append(bar.element, table.element, plot.element);
-    show(bar.values());
-    plot.show([1, 2, 3], [5, 7, null], [4, 6, 8]);
+    const names = ["joined.js", "core/address.js", "core/ui/data_table.js", "core/ui/filter_bar.js", "operator/parts/chart.js"];
+    const [{ $preact: { h, render } }, { address }, { DataTable }, bar, { Chart }] = await Promise.all(names.map(load));
+    function Parts() {
+        const filters = bar.useFilters({}, { q: "" });
+        const columns = [{ label: "Name", cell: (name) => name }, { label: "Size", cell: (name) => name.length }];
+        const items = ["<b>a/b</b>", "Márcia"].filter((name) => name.includes(filters.values.q));
+        const series = [{ label: "Now", kind: "bars" }, { label: "Before", kind: "bars", color: "busy" }];
+        return [
+            bar.filterBar(filters, bar.textFilter(filters, "q", "Find", { type: "search" })),
+            h(DataTable, { label: "T", columns, items, keyOf: String, href: (name) => address("servers", name) }),
+            h(Chart, { label: "Energy", series, data: [[1, 2, 3], [5, 7, null], [4, 6, 8]], formatY: (y) => `${y} kWh` }),
+        ];
+    }
+    render(h(Parts), document.querySelector(".page").appendChild(document.createElement("div")));
 }"""
 
 

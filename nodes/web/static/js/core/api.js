@@ -198,4 +198,4 @@ export function query(values) {
 }
 
 /** Return the ids of the nodes that a list of all nodes lacks. */
-export const missingNodes = (page) => page.missing.map(({ node }) => node);
+export const missingNodes = (page) => page.missing?.map(({ node }) => node) ?? [];

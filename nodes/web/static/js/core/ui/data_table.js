@@ -12,9 +12,18 @@ export const tableColumn = (key, cell, more) => ({ label: t(key), cell, ...more 
 
 /**
  * The table. A column is `{label, cell(item), numeric, wide, hiddenLabel}`, or falsy. The first one heads its row, and
- * links to `href(item)`. `state` is that of `useRead`: only a whole list is called `empty`.
+ * links to `href(item)`. `state` is that of `useRead`: only a whole list is called `empty`. `look` is a class.
  */
-export function DataTable({ label, columns: all, items, keyOf = ({ id }) => id, href, empty = "", state = "whole" }) {
+export function DataTable({
+  label,
+  columns: all,
+  items,
+  keyOf = ({ id }) => id,
+  href,
+  empty = "",
+  state = "whole",
+  look = "",
+}) {
   const columns = all.filter(Boolean);
   const hasRows = items.length > 0;
   const nothing = typeof empty === "string" ? emptyText(empty) : empty;
@@ -28,7 +37,7 @@ export function DataTable({ label, columns: all, items, keyOf = ({ id }) => id, 
   );
   return h(
     "div",
-    { class: "card data-table", hidden: !hasRows && !instead },
+    { class: `card data-table ${look}`, hidden: !hasRows && !instead },
     table,
     h("div", { role: "status", hidden: hasRows }, instead),
   );

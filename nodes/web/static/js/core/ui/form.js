@@ -115,9 +115,20 @@ export function useField(form, name, check, path = name) {
 
 /**
  * A field with its label and its error. `check(input)` returns `{value}` or `{flaw}`. `options`, pairs of value and label,
- * make a select, and `rows` a text area. `onEdit(input)` is called after each change. Other props are the input's.
+ * make a select, and `rows` a text area. `onEdit(input)` is called after each change. `look` is a class of the whole
+ * field. Other props are the input's.
  */
-export function Field({ form, name, label, check = (value) => ({ value }), path, options, onEdit, ...props }) {
+export function Field({
+  form,
+  name,
+  label,
+  check = (value) => ({ value }),
+  path,
+  options,
+  onEdit,
+  look = "",
+  ...props
+}) {
   const { id = `${form.prefix}-${name}` } = props;
   const property = props.type === "checkbox" ? "checked" : "value";
   const entered = () => form.values[name] ?? (property === "checked" ? false : (options?.[0]?.[0] ?? ""));
@@ -130,7 +141,7 @@ export function Field({ form, name, label, check = (value) => ({ value }), path,
   const described = { "aria-describedby": `${id}-flaw`, "aria-invalid": name in form.flaws || null };
   const inputProps = { id, ref, autocomplete: "off", ...described, [property]: entered(), onInput, ...props };
   const input = h(tagName, inputProps, options && optionsOf(options));
-  return h("div", { class: "field" }, labelled(label, input), flawText(form, name, id));
+  return h("div", { class: `field ${look}` }, labelled(label, input), flawText(form, name, id));
 }
 
 /** Return the error of the field whose input has this id. */

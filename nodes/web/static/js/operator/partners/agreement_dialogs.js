@@ -1,12 +1,11 @@
 // The dialogs that make, change and end an agreement, at all nodes of the operator's company.
 
 import { call, get, Problem, query } from "../../core/api.js";
-import { askForFields, confirm } from "../../core/dialog.js";
 import { everywhere, partlyText } from "../../core/everywhere.js";
-import { formField } from "../../core/form_field.js";
 import { duration, joinWords } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { explain } from "../../core/problems.js";
+import { askForFields, confirm } from "../../core/ui/dialog.js";
 
 const OFFLINE_CARDS_S = [0, 3_600, 86_400, 604_800];
 
@@ -27,40 +26,28 @@ async function atEach(nodes, method, partner, body) {
   throw new Problem(503, { detail: joinWords([partlyText(result), why]) }, null);
 }
 
+const offlineText = (seconds) =>
+  seconds === 0 ? t("partners.refuse") : t("partners.accept_for", { span: duration(seconds * 1000) });
+
 /** Ask for the terms, beginning with those of the node `at`, and state them at all `nodes`. */
 export async function editAgreement(partner, name, nodes, at) {
   const [partners, groups] = await Promise.all(["partners", "groups"].map((kind) => get(`/v1/${kind}`, { node: at })));
   const { own = null, theirs = null, group = null } = partners.items.find(({ node }) => node === partner) ?? {};
-  const field = (id, options, value, check) => formField({ id, label: t(`partners.${id}`), options, value, check });
+  const field = (id, options, value, check) => ({ id, label: t(`partners.${id}`), options, value, check });
   // A new agreement begins with what the partner has offered, or else with both directions.
   const proposed = [own, theirs && { send_drivers: theirs.accept_drivers, accept_drivers: theirs.send_drivers }].find(
     (terms) => terms?.send_drivers || terms?.accept_drivers,
   );
-  const consent = (id) =>
-    field(
-      id,
-      ["true", "false"].map((each) => [each, t(`partners.${each}`)]),
-      proposed?.[id] ?? true,
-      (text) => ({ value: text === "true" }),
-    );
+  const answers = ["true", "false"].map((each) => [each, t(`partners.${each}`)]);
+  const consent = (id) => field(id, answers, String(proposed?.[id] ?? true), (text) => ({ value: text === "true" }));
+  const groupOptions = [["", t("partners.public")], ...groups.items.map((each) => [each.name, each.name])];
   const offlineS = own?.offline_cards_s ?? 0;
+  const offlineOptions = [...new Set([...OFFLINE_CARDS_S, offlineS])].map((seconds) => [seconds, offlineText(seconds)]);
   const fields = {
     send_drivers: consent("send_drivers"),
     accept_drivers: consent("accept_drivers"),
-    group: field(
-      "group",
-      [["", t("partners.public")], ...groups.items.map((each) => [each.name, each.name])],
-      group ?? "",
-    ),
-    offline_cards_s: field(
-      "offline_cards_s",
-      [...new Set([...OFFLINE_CARDS_S, offlineS])].map((seconds) => [
-        seconds,
-        seconds === 0 ? t("partners.refuse") : t("partners.accept_for", { span: duration(seconds * 1000) }),
-      ]),
-      offlineS,
-      (text) => ({ value: Number(text) }),
-    ),
+    group: field("group", groupOptions, group),
+    offline_cards_s: field("offline_cards_s", offlineOptions, offlineS, (text) => ({ value: Number(text) })),
   };
   const hint = t("partners.hint", { nodes: nodes.join(", "), partner });
   await askForFields(t("partners.with", { name }), hint, fields, t("save"), (body) =>

@@ -1,60 +1,54 @@
 // The locations that are published over OCPI: their list, and the form that publishes points.
 
+import { h } from "preact";
 import { allItems, call, get, query } from "../../core/api.js";
-import { askForFields } from "../../core/dialog.js";
 import { everywhere } from "../../core/everywhere.js";
-import { formField, needed, optional } from "../../core/form_field.js";
 import { t } from "../../core/i18n.js";
-import { busyButton, dataTable, section, statusNote, tableColumn, twoLines } from "../../core/page_parts.js";
 import { nameOfPoint } from "../../core/point_store.js";
-import { pointsField } from "../points_field.js";
+import { DataTable, tableColumn } from "../../core/ui/data_table.js";
+import { askForFields } from "../../core/ui/dialog.js";
+import { needed, optional } from "../../core/ui/form.js";
+import { useRead } from "../../core/ui/hooks.js";
+import { busyButton, Section, statusNote, twoLines } from "../../core/ui/page_parts.js";
+import { pointsField } from "../parts/points_field.js";
 
 const EV_ONLY = "EV_ONLY";
 
 const pathOf = (id, node) => `/v1/locations/${encodeURIComponent(id)}${query({ node })}`;
 const isEvOnly = (evse) => evse.parking_restrictions?.includes(EV_ONLY) ?? false;
 
-/** Return `{element, read()}`. `ownNodes()` returns the company's nodes; `atNode(act)` calls `act` with one of them. */
-export function locationsSection(ownNodes, atNode) {
-  let locations = [];
-  const status = statusNote();
-  const changeButton = ({ id, node }) => busyButton(t("partners.change"), () => change(id, node).finally(read));
-  const table = dataTable({
+const locationsAt = async (node) => (await allItems("/v1/locations", { node })).map((item) => ({ ...item, node }));
+
+/** The section of the company's nodes. `atNode(act)` calls `act` with one of them. */
+export function LocationsSection({ ownNodes, atNode }) {
+  const reading = useRead(["locations", ownNodes], () => everywhere(locationsAt, ownNodes));
+  const locations = reading.data?.answers.flat() ?? [];
+  const table = h(DataTable, {
     label: t("locations.title"),
+    items: locations,
+    state: reading.state,
     columns: [
       tableColumn("new.address", ({ id, definition }) => twoLines(`${definition.address}, ${definition.city}`, id)),
       tableColumn("operator.points", pointNames, { wide: true }),
-      { label: "", wide: true, cell: changeButton },
+      { label: "", wide: true, cell: (location) => busyButton(t("partners.change"), () => changeLocation(location)) },
     ],
-    key: ({ id, node }) => `${node} ${id}`,
+    keyOf: ({ id, node }) => `${node} ${id}`,
     empty: t("locations.none"),
   });
+  const publish = busyButton(t("locations.publish"), () => atNode((node) => addLocation(node, locations)));
+  return h(Section, { title: t("locations.title"), actions: publish }, statusNote(reading), table);
+}
 
-  async function change(id, node) {
-    const { definition } = await get(pathOf(id, node));
-    await editLocation(node, definition, { value: id, readonly: true });
-  }
+async function changeLocation({ id, node }) {
+  const { definition } = await get(pathOf(id, node));
+  await editLocation(node, definition, { value: id, readOnly: true });
+}
 
-  function add(node) {
-    const isTaken = (text) =>
-      locations.some((location) => location.node === node && location.id.toUpperCase() === text.trim().toUpperCase());
-    const check = (text) => (isTaken(text) ? { flaw: t("locations.taken") } : needed(text));
-    return editLocation(node, { evses: [] }, { check });
-  }
-
-  async function read() {
-    const own = ownNodes();
-    const readAt = async (node) => (await allItems("/v1/locations", { node })).map((item) => ({ ...item, node }));
-    const result = await everywhere(readAt, own).catch((error) => error);
-    if (String(own) !== String(ownNodes())) return;
-    if (result instanceof Error) status.failed(result);
-    else status.missing(result.missing);
-    locations = result.answers?.flat() ?? [];
-    table.show(locations);
-  }
-
-  const actions = [busyButton(t("locations.publish"), () => atNode(add).finally(read))];
-  return { element: section(t("locations.title"), { actions }, status.element, table.element), read };
+function addLocation(node, locations) {
+  const takenIds = locations.filter((location) => location.node === node).map(({ id }) => id.toUpperCase());
+  const check = (text) =>
+    takenIds.includes(text.trim().toUpperCase()) ? { flaw: t("locations.taken") } : needed(text);
+  return editLocation(node, { evses: [] }, { check });
 }
 
 function pointNames({ definition }) {
@@ -63,13 +57,9 @@ function pointNames({ definition }) {
 
 /** Ask for a location, beginning with its `former` definition, and publish it. `idProps` are those of the field for its id. */
 function editLocation(node, former, idProps) {
-  const field = (name, props) => formField({ id: `location-${name}`, label: t(`locations.field.${name}`), ...props });
+  const field = (name, props) => ({ id: `location-${name}`, label: t(`locations.field.${name}`), ...props });
   const text = (name, check, placeholder) => field(name, { value: former[name], check, placeholder });
-  function checkbox(name, checked) {
-    const box = field(name, { type: "checkbox", checked, check: () => ({ value: box.input.checked }) });
-    box.element.classList.add("choices");
-    return box;
-  }
+  const checkbox = (name, value) => field(name, { type: "checkbox", look: "choices", value });
   const pointIds = former.evses.map((evse) => evse.point_id);
   const wasAlwaysOpen = former.opening_times?.twentyfourseven ?? false;
   const wasEvOnly = pointIds.length > 0 && former.evses.every(isEvOnly);

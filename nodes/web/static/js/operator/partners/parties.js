@@ -1,24 +1,20 @@
 // Outside parties, which are connected over OCPI: their rows in the list of partners, and their dialogs.
 
+import { h } from "preact";
 import { allItems, call, get, query } from "../../core/api.js";
-import { askForFields, confirm, inform } from "../../core/dialog.js";
-import { caption, h, stack } from "../../core/dom.js";
-import { formField, needed } from "../../core/form_field.js";
 import { joinFacts } from "../../core/format.js";
 import { t, tOrNull } from "../../core/i18n.js";
-import { busyButton, factList, tag } from "../../core/page_parts.js";
 import { toast } from "../../core/toast.js";
-import { copyRow } from "../copy_row.js";
+import { askForFields, confirm, inform } from "../../core/ui/dialog.js";
+import { caption, stack } from "../../core/ui/elements.js";
+import { needed } from "../../core/ui/form.js";
+import { busyButton, factList, tag } from "../../core/ui/page_parts.js";
+import { CopyRow } from "../parts/copy_row.js";
 
 const CONNECT_MS = 60_000; // a node that registers at a party makes three calls, and waits 15 s for each
 const REFUSED_MONTHS_MAX = 12; // how many monthly statements are searched for refused CDRs
 const COLOURS = { invited: "busy", connected: "good" };
-/** The fields that each way of connecting has, beside those of all. */
-const WAYS = {
-  invite: ["accept_drivers"],
-  register: ["versions_url", "token_a", "accept_drivers"],
-  direct: ["locations", "tariffs", "token", "version"],
-};
+const WAYS = ["invite", "register", "direct"];
 
 const pathOf = (name, rest, node) => `/v1/partners/${encodeURIComponent(name)}${rest}${query({ node })}`;
 
@@ -42,8 +38,8 @@ export function partyCell({ ocpi, accepts_drivers: acceptsDrivers }) {
   );
 }
 
-/** Return the buttons of a party at the own node `at`. `onChange` is called after each. */
-export function partyButtons({ node: id, name, at, ocpi }, onChange) {
+/** Return the buttons of a party at the own node `at`. */
+export function partyButtons({ node: id, name, at, ocpi }) {
   async function resend() {
     await call("POST", pathOf(id, "/ocpi/repetitions", at));
     toast(t("party.resent"));
@@ -52,7 +48,7 @@ export function partyButtons({ node: id, name, at, ocpi }, onChange) {
     if (await confirm(t("party.end_ask", { name }), t("partners.end"), t("cancel"), null, "danger"))
       await call("DELETE", pathOf(id, "", at));
   }
-  const button = (key, act) => busyButton(t(key), () => act().finally(onChange));
+  const button = (key, act) => busyButton(t(key), act);
   return [
     ocpi.refused_cdrs > 0 && button("party.reasons", () => showRefusals(id, at)),
     (ocpi.refused_cdrs > 0 || "locations" in ocpi.problems) && button("party.resend", resend),
@@ -86,33 +82,28 @@ export async function connectParty(node) {
   });
   const token = answer?.token_a ?? answer?.token;
   if (!token) return;
-  const rows = [copyRow(t("party.own_url"), answer.versions_url), copyRow(t("party.own_token"), token)];
-  await inform(t("party.pass_on"), stack(rows));
+  const url = h(CopyRow, { label: t("party.own_url"), text: answer.versions_url });
+  await inform(t("party.pass_on"), stack(url, h(CopyRow, { label: t("party.own_token"), text: token })));
 }
 
 function connectionFields(groups) {
-  const field = (name, props) => formField({ id: `party-${name}`, label: t(`party.field.${name}`), ...props });
-  const ways = Object.keys(WAYS).map((way) => [way, t(`party.way.${way}`)]);
-  const fields = {
+  const field = (name, props) => ({ id: `party-${name}`, label: t(`party.field.${name}`), ...props });
+  const onlyFor = (ways, name, props) => field(name, { ...props, isShown: ({ way }) => ways.includes(way) });
+  const answers = ["true", "false"].map((is) => [is, t(`partners.${is}`)]);
+  return {
     party: field("party", { placeholder: "NL-REC", check: (text) => needed(text.toUpperCase()) }),
     id: field("id", { check: needed }),
     origins: field("origins", { check: needed }),
-    way: field("way", { options: ways, onchange: showWay }),
-    versions_url: field("versions_url"),
-    token_a: field("token_a", { type: "password" }),
-    locations: field("locations"),
-    tariffs: field("tariffs"),
-    token: field("token", { type: "password" }),
-    version: field("version", { options: ["2.2.1", "2.3.0"].map((version) => [version, version]) }),
-    accept_drivers: field("accept_drivers", { options: ["true", "false"].map((is) => [is, t(`partners.${is}`)]) }),
+    way: field("way", { options: WAYS.map((way) => [way, t(`party.way.${way}`)]), value: "invite" }),
+    versions_url: onlyFor(["register"], "versions_url"),
+    token_a: onlyFor(["register"], "token_a", { type: "password" }),
+    locations: onlyFor(["direct"], "locations"),
+    tariffs: onlyFor(["direct"], "tariffs"),
+    token: onlyFor(["direct"], "token", { type: "password" }),
+    version: onlyFor(["direct"], "version", { options: ["2.2.1", "2.3.0"].map((version) => [version, version]) }),
+    accept_drivers: onlyFor(["invite", "register"], "accept_drivers", { options: answers }),
     group: field("group", { options: [["", t("partners.public")], ...groups.map(({ name }) => [name, name])] }),
   };
-  function showWay() {
-    const shown = WAYS[fields.way.input.value];
-    for (const name of Object.values(WAYS).flat()) fields[name].element.hidden = !shown.includes(name);
-  }
-  showWay();
-  return fields;
 }
 
 function connectionBody(values) {

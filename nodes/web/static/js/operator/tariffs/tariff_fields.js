@@ -1,9 +1,11 @@
 // The fields of a tariff's short form. A tariff that they can't hold completely has to be edited as JSON.
 
+import { h } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { readDecimal, writeDecimal } from "../../core/amounts.js";
-import { elementsOf, h, linkButton, smallText, stack } from "../../core/dom.js";
-import { formField, needed, optional } from "../../core/form_field.js";
 import { t, tOrNull } from "../../core/i18n.js";
+import { linkButton, smallText, stack } from "../../core/ui/elements.js";
+import { Field, needed, optional } from "../../core/ui/form.js";
 
 const AMOUNTS = [
   "energy",
@@ -18,9 +20,12 @@ const AMOUNTS = [
   "min_price",
   "max_price",
 ];
+const RARE = ["reservation.fee", "reservation.per_min", "reservation.no_show_fee", "min_price", "max_price", "text"];
+/** The API's errors about a whole part of the tariff are shown at that part's first field. */
+const ERROR_PATHS = { "idle.per_min": "idle", "reservation.fee": "reservation" };
 const INCLUDED = { true: "YES", yes: "YES", false: "NO", no: "NO" };
 const DAYS = ["", "mon-fri", "sat-sun", "mon-sat", "sun"];
-let fieldCount = 0;
+let rowCount = 0;
 
 const isMapping = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
 const isAmount = (value) => ["number", "string"].includes(typeof value) && /^\d{1,7}(\.\d{1,6})?$/.test(String(value));
@@ -46,38 +51,135 @@ export const fitsFields = (tariff) =>
     tax_included: (value) => Object.hasOwn(INCLUDED, String(value).toLowerCase()),
   });
 
-const field = (key, value, props) =>
-  formField({
-    id: `tariff-field-${++fieldCount}`,
-    label: t(`form.${key}`),
-    value: value ?? "",
-    check: optional(needed),
-    ...props,
-  });
+const amountText = (value) => (value === undefined ? "" : writeDecimal(value));
 
-const amountField = (key, value, check = optional(readDecimal)) =>
-  field(key, value === undefined ? "" : writeDecimal(value), { check, inputmode: "decimal", spellcheck: "false" });
-
-/** Return `{element, rows}`: rows of fields that the user adds and removes. `fieldsOf(item)` returns a row's fields by name. */
-function rowList(kind, items, fieldsOf, onChange) {
-  const rows = [];
-  const list = stack();
-  const more = linkButton(t(`form.add_${kind}`), () => Object.values(add({}))[0].input.focus());
-  function add(item) {
-    const fields = fieldsOf(item);
-    const remove = linkButton(t("form.remove"), () => {
-      rows.splice(rows.indexOf(fields), 1);
-      row.remove();
-      more.focus();
-      onChange();
-    });
-    const row = h("div", { class: "wire", role: "group", "aria-label": t(`form.${kind}`) }, elementsOf(fields), remove);
-    rows.push(fields);
-    list.append(row);
-    return fields;
+/**
+ * Return the inputs of a form for a tariff that `fitsFields`. `times` and `taxes` list the keys of their rows; the input
+ * `from` of the row `row3` is `row3.from`.
+ */
+export function inputsOf(tariff) {
+  const amountAt = (path) => amountText(path.split(".").reduce((part, key) => part?.[key], tariff));
+  const inputs = Object.fromEntries(AMOUNTS.map((path) => [path, amountAt(path)]));
+  function addRow(texts) {
+    const row = newRowKey();
+    for (const [name, text] of Object.entries(texts)) inputs[`${row}.${name}`] = text;
+    return row;
   }
-  items.forEach(add);
-  return { rows, element: h("div", {}, list, more) };
+  const rates = tariff.vat === undefined ? (tariff.taxes ?? {}) : { VAT: tariff.vat };
+  const times = (tariff.times ?? []).map((time) => addRow({ ...time, energy: amountText(time.energy) }));
+  const taxes = Object.entries(rates).map(([name, percent]) => addRow({ name, percent: amountText(percent) }));
+  const included = INCLUDED[String(tariff.tax_included ?? true).toLowerCase()];
+  return { ...inputs, currency: tariff.currency, text: tariff.text, tax_included: included, times, taxes };
+}
+
+const newRowKey = () => `row${++rowCount}`;
+
+/** Return the tariff of a form's checked `values`. */
+export function tariffOf(values, { times, taxes }) {
+  const tariff = {};
+  for (const path of [...AMOUNTS, "currency", "text", "tax_included"].filter((each) => values[each] !== undefined)) {
+    const [key, inner] = path.split(".");
+    tariff[key] = inner === undefined ? values[path] : { ...tariff[key], [inner]: values[path] };
+  }
+  const membersOf = (row, names) => names.map((name) => [name, values[`${row}.${name}`]]);
+  if (times.length > 0)
+    tariff.times = times.map((row) => Object.fromEntries(membersOf(row, ["from", "until", "days", "energy"])));
+  if (taxes.length > 0)
+    tariff.taxes = Object.fromEntries(taxes.map((row) => [values[`${row}.name`], values[`${row}.percent`]]));
+  else if (tariff.tax_included === "YES") delete tariff.tax_included;
+  return tariff;
+}
+
+const AMOUNT = { check: optional(readDecimal), inputmode: "decimal", spellcheck: false };
+const wire = (...fields) => h("div", { class: "wire" }, fields);
+const part = (name, ...content) => h("fieldset", { class: "stack" }, h("legend", {}, t(`form.${name}`)), content);
+const readCurrency = (text) =>
+  /^[a-z]{3}$/i.test(text.trim()) ? { value: text.trim().toUpperCase() } : { flaw: t("new.currency_rule") };
+
+/** The fields of a form that has the `inputsOf` a tariff. */
+export function TariffFields({ form }) {
+  const [hasRare] = useState(RARE.some((name) => form.values[name]));
+  const field = (name, props) => h(Field, { form, name, label: t(`form.${name}`), check: optional(needed), ...props });
+  const amounts = (...names) => names.map((name) => field(name, { ...AMOUNT, path: ERROR_PATHS[name] }));
+  const currency = field("currency", { check: readCurrency, maxlength: 3, autocapitalize: "characters" });
+  const included = field("tax_included", {
+    options: [
+      ["YES", t("form.gross")],
+      ["NO", t("form.net")],
+    ],
+  });
+  const rare = stack(
+    wire(amounts("reservation.fee", "reservation.per_min", "reservation.no_show_fee")),
+    wire(amounts("min_price", "max_price")),
+    field("text", { maxlength: 512 }),
+  );
+  return stack(
+    wire(amounts("energy", "per_min", "start_fee"), currency),
+    part(
+      "times",
+      smallText(t("form.times_hint")),
+      h(Rows, { form, name: "times", kind: "time", RowFields: TimeFields }),
+    ),
+    part("idle", smallText(t("form.idle_hint")), wire(amounts("idle.per_min", "idle.after_min", "idle.max"))),
+    part("taxes", included, h(Rows, { form, name: "taxes", kind: "tax", RowFields: TaxFields })),
+    h("details", { open: hasRare }, h("summary", {}, t("form.rare")), rare),
+  );
+}
+
+/** Rows of fields that the user adds and removes. The form's input `name` lists their keys. */
+function Rows({ form, name, kind, RowFields }) {
+  const rows = form.values[name];
+  const [added, setAdded] = useState(null);
+  const addedRow = useRef(null);
+  const addButton = useRef(null);
+  useLayoutEffect(() => addedRow.current?.querySelector("input").focus(), [added]);
+  function add() {
+    const row = newRowKey();
+    form.set({ [name]: [...rows, row] });
+    setAdded(row);
+  }
+  function remove(row) {
+    form.set({ [name]: rows.filter((other) => other !== row) });
+    addButton.current.focus();
+  }
+  const group = (row, at) =>
+    h(
+      "div",
+      { key: row, ref: row === added ? addedRow : null, class: "wire", role: "group", "aria-label": t(`form.${kind}`) },
+      h(RowFields, { form, row, at }),
+      linkButton(t("form.remove"), () => remove(row)),
+    );
+  return h("div", {}, stack(rows.map(group)), linkButton(t(`form.add_${kind}`), add, { ref: addButton }));
+}
+
+function TimeFields({ form, row, at }) {
+  const field = (name, props) =>
+    h(Field, {
+      form,
+      name: `${row}.${name}`,
+      path: `times.${at}.${name}`,
+      label: t(`form.${name}`),
+      check: optional(needed),
+      ...props,
+    });
+  const [days] = useState(() => [...new Set([...DAYS, form.values[`${row}.days`] ?? ""])]);
+  return [
+    field("from", { type: "time" }),
+    field("until", { type: "time" }),
+    field("days", { options: days.map((each) => [each, tOrNull(`days_of.${each || "all"}`) ?? each]) }),
+    field("energy", { ...AMOUNT, check: readDecimal }),
+  ];
+}
+
+function TaxFields({ form, row }) {
+  const nameIn = (each) => form.values[`${each}.name`]?.trim() ?? "";
+  const isRepeated = () => form.values.taxes.some((other) => other !== row && nameIn(other) === nameIn(row));
+  const checkName = (text) => (isRepeated() ? { flaw: t("form.tax_twice") } : needed(text));
+  const percent = { ...AMOUNT, check: readPercent, path: `taxes.${nameIn(row)}` };
+  return [
+    h(Field, { form, name: `${row}.name`, label: t("form.tax_name"), check: checkName, maxlength: 40 }),
+    h(Field, { form, name: `${row}.percent`, label: t("form.percent"), ...percent }),
+  ];
 }
 
 /** Read a tax rate. A typed percent sign is kept, because it tells the node that a rate such as 0.19 % is meant. */
@@ -85,116 +187,4 @@ function readPercent(text) {
   const number = text.trim().replace(/%$/, "");
   const result = readDecimal(number);
   return result.flaw !== undefined || number === text.trim() ? result : { value: `${result.value} %` };
-}
-
-const timeFields = ({ from, until, days = "", energy }) => ({
-  from: field("from", from, { type: "time" }),
-  until: field("until", until, { type: "time" }),
-  days: field("days", days, {
-    options: [...new Set([...DAYS, days])].map((each) => [each, tOrNull(`days_of.${each || "all"}`) ?? each]),
-  }),
-  energy: amountField("energy", energy, readDecimal),
-});
-
-/**
- * Return `{element, byPath, read}` for a tariff that `fitsFields`. `byPath()` returns the fields by the paths of the API's errors;
- * `read()` returns the tariff, or null after showing errors. `onChange` is called when a row is removed.
- */
-export function tariffFields(tariff, onChange) {
-  const fields = Object.fromEntries(
-    AMOUNTS.map((path) => [
-      path,
-      amountField(
-        path,
-        path.split(".").reduce((part, key) => part?.[key], tariff),
-      ),
-    ]),
-  );
-  fields.currency = field("currency", tariff.currency, {
-    check: (text) =>
-      /^[a-z]{3}$/i.test(text.trim()) ? { value: text.trim().toUpperCase() } : { flaw: t("new.currency_rule") },
-    maxlength: 3,
-    autocapitalize: "characters",
-  });
-  fields.text = field("text", tariff.text, { maxlength: 512 });
-  fields.tax_included = field("tax_included", INCLUDED[String(tariff.tax_included ?? true).toLowerCase()], {
-    options: [
-      ["YES", t("form.gross")],
-      ["NO", t("form.net")],
-    ],
-  });
-  const times = rowList("time", tariff.times ?? [], timeFields, onChange);
-  const isRepeated = (text) => taxes.rows.filter(({ name }) => name.input.value.trim() === text.trim()).length > 1;
-  const taxFields = ({ name, percent }) => ({
-    name: field("tax_name", name, {
-      check: (text) => (isRepeated(text) ? { flaw: t("form.tax_twice") } : needed(text)),
-      maxlength: 40,
-    }),
-    percent: amountField("percent", percent, readPercent),
-  });
-  const taxes = rowList(
-    "tax",
-    Object.entries(tariff.vat === undefined ? (tariff.taxes ?? {}) : { VAT: tariff.vat }).map(([name, percent]) => ({
-      name,
-      percent,
-    })),
-    taxFields,
-    onChange,
-  );
-
-  const wire = (...paths) =>
-    h(
-      "div",
-      { class: "wire" },
-      paths.map((path) => fields[path].element),
-    );
-  const part = (name, ...content) => h("fieldset", { class: "stack" }, h("legend", {}, t(`form.${name}`)), content);
-  const hint = (name) => smallText(t(`form.${name}`));
-  const rare = ["reservation.fee", "reservation.per_min", "reservation.no_show_fee", "min_price", "max_price", "text"];
-  const element = stack(
-    wire("energy", "per_min", "start_fee", "currency"),
-    part("times", hint("times_hint"), times.element),
-    part("idle", hint("idle_hint"), wire("idle.per_min", "idle.after_min", "idle.max")),
-    part("taxes", fields.tax_included.element, taxes.element),
-    h(
-      "details",
-      { open: rare.some((path) => fields[path].input.value !== "") },
-      h("summary", {}, t("form.rare")),
-      stack(wire(...rare.slice(0, 3)), wire("min_price", "max_price"), fields.text.element),
-    ),
-  );
-
-  function byPath() {
-    const all = { ...fields, idle: fields["idle.per_min"], reservation: fields["reservation.fee"] };
-    for (const [at, row] of times.rows.entries()) {
-      for (const [name, input] of Object.entries(row)) all[`times.${at}.${name}`] = input;
-    }
-    for (const { name, percent } of taxes.rows) all[`taxes.${name.input.value.trim()}`] = percent;
-    return all;
-  }
-
-  function read() {
-    let isValid = true;
-    function readValue(each) {
-      const { value, flaw } = each.read();
-      isValid &&= flaw === undefined;
-      return value;
-    }
-    const result = {};
-    for (const [path, input] of Object.entries(fields)) {
-      const [key, inner] = path.split(".");
-      const value = readValue(input);
-      if (value !== undefined) result[key] = inner === undefined ? value : { ...result[key], [inner]: value };
-    }
-    if (times.rows.length > 0)
-      result.times = times.rows.map((row) =>
-        Object.fromEntries(Object.entries(row).map(([name, each]) => [name, readValue(each)])),
-      );
-    if (taxes.rows.length > 0)
-      result.taxes = Object.fromEntries(taxes.rows.map(({ name, percent }) => [readValue(name), readValue(percent)]));
-    else if (result.tax_included === "YES") delete result.tax_included;
-    return isValid ? result : null;
-  }
-
-  return { element, byPath, read };
 }

@@ -1,255 +1,149 @@
 // Dialog that edits a tariff, in fields or as JSON, and shows what typical charges would cost by it.
 
+import { h } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { call, get, query } from "../../core/api.js";
-import { lineName } from "../../core/bill_parts.js";
-import { askWithForm } from "../../core/dialog.js";
-import { errorText, h, linkButton, setChildren, setText, smallText, softText, stack } from "../../core/dom.js";
 import { tariffLine } from "../../core/estimate.js";
-import { formField, readFields } from "../../core/form_field.js";
-import { duration, money, quantity, time, unitPrice, weekday } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { points } from "../../core/point_store.js";
-import { explain } from "../../core/problems.js";
+import { FormDialog, openDialog } from "../../core/ui/dialog.js";
+import { errorText, linkButton, smallText, softText, stack } from "../../core/ui/elements.js";
+import { Field, useForm } from "../../core/ui/form.js";
 import { OWN_ZONE, zoneOf } from "../../core/zones.js";
-import { fitsFields, tariffFields } from "./tariff_fields.js";
+import { fitsFields, inputsOf, TariffFields, tariffOf } from "./tariff_fields.js";
+import { previewOf } from "./tariff_preview.js";
 
 const DEBOUNCE_MS = 300;
 const NAME = /^[a-z0-9]([a-z0-9-]{0,62}[a-z0-9])?$/;
 
-/** Return the field for the name of a new tariff or group. `taken`: those that exist, which saving would replace. */
+/** Return the props of the field for the name of a new tariff or group. `taken`: those that saving would replace. */
 export function nameField(taken) {
   function check(text) {
     if (!NAME.test(text.trim())) return { flaw: t("new.id_rule") };
     return taken.some(({ name }) => name === text.trim()) ? { flaw: t("form.name_taken") } : { value: text.trim() };
   }
-  return formField({
-    id: "catalog-name",
-    label: t("new.name"),
-    check,
-    maxlength: 64,
-    spellcheck: "false",
-    autocapitalize: "none",
-  });
+  return { id: "catalog-name", label: t("new.name"), check, maxlength: 64, spellcheck: false, autocapitalize: "none" };
 }
 
 /**
  * Edit a node's tariff; null: a new one. `from`: the version whose prices the form begins with. Resolves to the saved
  * version, or to null.
  */
-export async function editTariff({ node, tariffs, groups }, tariff, from = tariff) {
-  const own = points.all().filter((point) => point.node === node);
+export function editTariff(catalog, tariff, from = tariff) {
+  const own = points.all().filter((point) => point.node === catalog.node);
   const zone = zoneOf(own.find((point) => point.tariff_id === tariff?.id) ?? own[0]) ?? OWN_ZONE;
-  const name = tariff === null ? nameField(tariffs) : null;
-  const others = tariffs.filter((each) => each.name !== tariff?.name).map((each) => [each.name, each.name]);
-  const ofGroups = groups.map((group) => [
-    group.name,
-    formField({
-      id: `tariff-group-${group.name}`,
-      label: group.name,
-      options: [["", t("form.this_tariff")], ...others],
-    }),
-  ]);
-  for (const [group, field] of ofGroups)
-    field.fill(tariff !== null && Object.hasOwn(tariff.groups, group) ? tariff.groups[group] : "");
-  const place = h("div", {});
-  const toggle = linkButton([], switchEditor);
-  const error = errorText();
-  const figures = stack();
-  const preview = h("section", { class: "preview", "aria-label": t("form.preview"), tabindex: 0 }, figures, error);
-  let editor;
-  let timer;
-  let edits = 0; // a response to an earlier input is dropped
+  const first = from === null ? { currency: own[0]?.currency ?? "" } : (from.short_form ?? from.tariff);
+  const groupInputs = Object.entries(tariff?.groups ?? {}).map(([group, name]) => [`groups.${group}`, name]);
+  const inputs = { ...editorInputs(first, !fitsFields(first)), ...Object.fromEntries(groupInputs) };
+  return openDialog(TariffDialog, { ...catalog, tariff, zone, inputs });
+}
 
-  function use(definition, isJson) {
-    editor = isJson ? jsonEditor(definition) : tariffFields(definition, changed);
-    setChildren(place, editor.element);
-    setText(toggle, t(isJson ? "form.as_fields" : "form.as_json"));
-    toggle.isJson = isJson;
-    changed();
-  }
+/** Return a form's inputs for a tariff's definition, in fields or as JSON. */
+const editorInputs = (definition, isJson) =>
+  isJson ? { isJson, json: JSON.stringify(definition, null, 2) } : { isJson, ...inputsOf(definition) };
+
+/** Return the definition in a form's checked values, or null without them. */
+const definitionOf = (values, form) => values && (form.values.isJson ? values.json : tariffOf(values, form.values));
+
+function TariffDialog({ node, tariffs, groups, tariff, zone, inputs }) {
+  const form = useForm("tariff", inputs);
+  const naming = useForm("catalog"); // apart, because the preview's checks must not complain about the name
+  const preview = usePreview(form, zone);
+  const seenId = useRef(tariff?.id);
+  const { isJson } = form.values;
 
   function switchEditor() {
-    const definition = editor.read();
-    if (definition === null) focusError();
-    else if (toggle.isJson && !fitsFields(definition)) setText(error, t("form.json_only"));
-    else use(definition, !toggle.isJson);
-  }
-
-  function changed() {
-    edits += 1;
-    figures.classList.add("outdated");
-    clearTimeout(timer);
-    timer = setTimeout(showPreview, DEBOUNCE_MS);
-  }
-
-  async function showPreview() {
-    const asked = edits;
-    const body = editor.read();
-    setText(error, "");
-    if (body === null || Object.keys(body).join() === "currency") {
-      setChildren(figures, softText(t(body === null ? "form.has_errors" : "form.no_price")));
-      figures.classList.remove("outdated");
-      return;
-    }
-    try {
-      const { data } = await call("POST", `/v1/tariffs/preview${query({ time_zone: zone })}`, { body });
-      if (asked === edits) setChildren(figures, previewOf(data));
-    } catch (refusal) {
-      if (asked !== edits) return;
-      setChildren(figures, softText(t("form.has_errors")));
-      showErrors(refusal);
-    }
-    if (asked === edits) figures.classList.remove("outdated");
-  }
-
-  /** Show each error at its field, without moving the focus: the user may be typing. */
-  function showErrors(refusal) {
-    const fields = {
-      ...editor.byPath(),
-      ...Object.fromEntries(ofGroups.map(([group, field]) => [`groups.${group}`, field])),
-    };
-    const errors = refusal.body?.errors ?? [];
-    const isPlaced = ({ field }) => Object.hasOwn(fields, field);
-    for (const { field, message } of errors.filter(isPlaced)) fields[field].refuse(message);
-    setText(
-      error,
-      errors.length === 0
-        ? explain(refusal)
-        : errors
-            .filter((each) => !isPlaced(each))
-            .map(({ field, message }) => [field, message].filter(Boolean).join(": "))
-            .join("\n"),
-    );
-  }
-
-  function focusError() {
-    const input = inputs.querySelector("[aria-invalid]");
-    input?.closest("details")?.setAttribute("open", "");
-    input?.focus();
-    return null;
+    const definition = definitionOf(form.read(), form);
+    if (definition === null) return;
+    if (isJson && !fitsFields(definition)) form.fail(t("form.json_only"));
+    else form.set(editorInputs(definition, !isJson));
   }
 
   async function save() {
-    clearTimeout(timer);
-    edits += 1;
-    const definition = editor.read();
-    const named = name === null ? tariff : readFields({ name });
-    if (definition === null || named === null) return focusError();
-    const chosen = ofGroups
-      .filter(([, { input }]) => input.value !== "")
-      .map(([group, { input }]) => [group, input.value]);
-    try {
-      const { items } = await get("/v1/tariffs", { node });
-      const present = items.find((each) => each.name === named.name);
-      if (present !== undefined && present.id !== seenId) {
-        seenId = present.id;
-        setText(error, t("form.changed_meanwhile", { line: tariffLine(present) }));
-        return null;
-      }
-      return (
-        await call("PUT", `/v1/tariffs/${node}.${named.name}?if_version=${present?.version ?? 0}`, {
-          body: { groups: Object.fromEntries(chosen), ...definition },
-        })
-      ).data;
-    } catch (refusal) {
-      showErrors(refusal);
-      return focusError();
+    preview.stop();
+    const values = form.read();
+    const name = tariff?.name ?? naming.read()?.name;
+    if (values === null || name === undefined) return null;
+    const present = (await get("/v1/tariffs", { node })).items.find((each) => each.name === name);
+    if (present !== undefined && present.id !== seenId.current) {
+      seenId.current = present.id;
+      return form.fail(t("form.changed_meanwhile", { line: tariffLine(present) }));
     }
+    const chosen = groups.map((group) => [group.name, values[`groups.${group.name}`]]).filter(([, other]) => other);
+    const body = { groups: Object.fromEntries(chosen), ...definitionOf(values, form) };
+    return (await call("PUT", `/v1/tariffs/${node}.${name}?if_version=${present?.version ?? 0}`, { body })).data;
   }
 
-  let seenId = tariff?.id;
-  const inputs = h(
-    "div",
-    { class: "stack", oninput: changed },
-    name?.element,
-    place,
-    h("div", {}, toggle),
-    ofGroups.length > 0 &&
-      h(
-        "fieldset",
-        { class: "wire" },
-        h("legend", {}, t("form.groups")),
-        ofGroups.map(([, { element }]) => element),
-      ),
+  const others = tariffs.filter((each) => each.name !== tariff?.name);
+  const editor = stack(
+    tariff === null && h(Field, { form: naming, name: "name", ...nameField(tariffs) }),
+    h("div", {}, isJson ? jsonField(form) : h(TariffFields, { form })),
+    h("div", {}, linkButton(t(isJson ? "form.as_fields" : "form.as_json"), switchEditor)),
+    groups.length > 0 && groupFields(form, groups, others),
     smallText(t("form.in_force")),
   );
-  const first = from === null ? { currency: own[0]?.currency ?? "" } : (from.short_form ?? from.tariff);
-  use(first, !fitsFields(first));
-  const saved = await askWithForm(
-    tariff?.name ?? t("tariffs.new"),
-    h("div", { class: "tariff-columns" }, inputs, preview),
-    t("save"),
-    save,
-    "site-form tariff-form",
+  const figures = h("div", { class: preview.isOutdated ? "stack outdated" : "stack" }, preview.content);
+  const side = h(
+    "section",
+    { class: "preview", "aria-label": t("form.preview"), tabindex: 0 },
+    figures,
+    errorText(form.error),
   );
-  clearTimeout(timer);
-  return saved;
+  const onSend = () => save().catch((refusal) => form.revealRefusal(refusal));
+  const props = { title: tariff?.name ?? t("tariffs.new"), look: "site-form tariff-form", yes: t("save"), onSend };
+  return h(FormDialog, props, h("div", { class: "tariff-columns" }, editor, side));
 }
 
-/** Return the same as `tariffFields`, for any tariff. */
-function jsonEditor(definition) {
-  function check(text) {
+/**
+ * Return `{content, isOutdated, stop}`: the preview of a form, which is read when the user pauses. Errors are shown at the
+ * fields, without moving the focus. After `stop()`, the present inputs get no preview.
+ */
+function usePreview(form, zone) {
+  const inputs = JSON.stringify(form.values);
+  const [shown, setShown] = useState({ inputs: null, content: null });
+  const wanted = useRef(null);
+
+  async function readContent() {
+    const body = definitionOf(form.check(), form);
+    if (body === null) return softText(t("form.has_errors"));
+    if (Object.keys(body).join() === "currency") return softText(t("form.no_price"));
     try {
-      const value = JSON.parse(text);
-      return value?.constructor === Object ? { value } : { flaw: t("form.not_json", { detail: "{…}" }) };
-    } catch (error) {
-      return { flaw: t("form.not_json", { detail: error.message }) };
+      return previewOf((await call("POST", `/v1/tariffs/preview${query({ time_zone: zone })}`, { body })).data);
+    } catch (refusal) {
+      if (wanted.current === inputs) form.showRefusal(refusal);
+      return softText(t("form.has_errors"));
     }
   }
-  const field = formField({
-    id: "tariff-json",
-    label: t("form.json"),
-    check,
-    rows: 18,
-    class: "mono",
-    spellcheck: "false",
-    value: JSON.stringify(definition, null, 2),
-  });
-  return { element: field.element, byPath: () => ({}), read: () => field.read().value ?? null };
+
+  async function show() {
+    const content = wanted.current === inputs && (await readContent());
+    if (wanted.current === inputs) setShown({ inputs, content });
+  }
+
+  useLayoutEffect(() => {
+    wanted.current = inputs;
+    const timer = setTimeout(show, DEBOUNCE_MS);
+    return () => clearTimeout(timer);
+  }, [inputs]);
+  return { content: shown.content, isOutdated: shown.inputs !== inputs, stop: () => (wanted.current = null) };
 }
 
-function previewOf({ summary, currency, examples, warnings, time_zone: zone }) {
-  const example = ({
-    name,
-    start_ms: startMs,
-    charge_s: chargeS,
-    idle_s: idleS,
-    energy_wh: wh,
-    cost_minor: minor,
-    cost,
-  }) =>
-    h(
-      "li",
-      {},
-      h("span", {}, t(`example.${name}`)),
-      h("strong", {}, money(minor, currency)),
-      h(
-        "small",
-        { class: "soft use" },
-        t("example.use", {
-          start: `${weekday(startMs, zone)} ${time(startMs, zone)}`,
-          energy: `${quantity(wh / 1000)} kWh`,
-          charge: duration(chargeS * 1000),
-          idle: duration(idleS * 1000),
-        }),
-      ),
-      h(
-        "ul",
-        { class: "soft small" },
-        cost.lines.map((line) =>
-          h(
-            "li",
-            {},
-            h("span", {}, lineName(line), line.unit && `, ${quantity(line.quantity, 2)} ${line.unit}`),
-            unitPrice(line.incl_vat, currency),
-          ),
-        ),
-      ),
-    );
-  return [
-    h("h3", {}, t("form.preview")),
-    h("p", { class: "small" }, tariffLine({ summary })),
-    h("ul", { class: "examples" }, examples.map(example)),
-    warnings.map((text) => h("p", { class: "note warning small", role: "status" }, text)),
-  ];
+const jsonField = (form) =>
+  h(Field, { form, name: "json", label: t("form.json"), check: readJson, rows: 18, class: "mono", spellcheck: false });
+
+function readJson(text) {
+  try {
+    const value = JSON.parse(text);
+    return value?.constructor === Object ? { value } : { flaw: t("form.not_json", { detail: "{…}" }) };
+  } catch (error) {
+    return { flaw: t("form.not_json", { detail: error.message }) };
+  }
+}
+
+/** Return the fields that give each group one of the `others` in place of this tariff. */
+function groupFields(form, groups, others) {
+  const options = [["", t("form.this_tariff")], ...others.map(({ name }) => [name, name])];
+  const field = ({ name }) =>
+    h(Field, { form, name: `groups.${name}`, id: `tariff-group-${name}`, label: name, options });
+  return h("fieldset", { class: "wire" }, h("legend", {}, t("form.groups")), groups.map(field));
 }
