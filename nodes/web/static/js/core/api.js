@@ -139,15 +139,15 @@ export async function allItems(path, values) {
   return items;
 }
 
-/** Return `{items, missing, hasMore}` of the first `count` pages of a list of all nodes. */
-export async function firstPages(path, values, count) {
-  const pages = [];
-  let cursor = null;
-  do {
-    pages.push(await get(path, { ...values, cursor }));
-    cursor = pages.at(-1).next_cursor;
-  } while (cursor && pages.length < count);
-  return { ...joinPages(pages), hasMore: Boolean(cursor) };
+/**
+ * Return `{items, missing, hasMore, pages}` of the first `count` pages of a list. `known` are pages that needn't be read
+ * again. `laterValues` are added to the query of every page but the first.
+ */
+export async function firstPages(path, values, count, known = undefined, laterValues = {}) {
+  const pages = known ? [...known] : [await get(path, values)];
+  while (pages.length < count && pages.at(-1).next_cursor)
+    pages.push(await get(path, { ...values, ...laterValues, cursor: pages.at(-1).next_cursor }));
+  return { ...joinPages(pages), hasMore: Boolean(pages.at(-1).next_cursor), pages };
 }
 
 /** Return `{items, missing}` of pages of lists of all nodes. */

@@ -12,7 +12,8 @@ export const tableColumn = (key, cell, more) => ({ label: t(key), cell, ...more 
 
 /**
  * The table. A column is `{label, cell(item), numeric, wide, hiddenLabel}`, or falsy. The first one heads its row, and
- * links to `href(item)`. `state` is that of `useRead`: only a whole list is called `empty`. `look` is a class.
+ * links to `href(item)`. `state` is that of `useRead`: only a whole list is called `empty`. `look` is a class; other
+ * props are those of the table's frame.
  */
 export function DataTable({
   label,
@@ -23,6 +24,7 @@ export function DataTable({
   empty = "",
   state = "whole",
   look = "",
+  ...props
 }) {
   const columns = all.filter(Boolean);
   const hasRows = items.length > 0;
@@ -37,7 +39,7 @@ export function DataTable({
   );
   return h(
     "div",
-    { class: `card data-table ${look}`, hidden: !hasRows && !instead },
+    { class: `card data-table ${look}`, hidden: !hasRows && !instead, ...props },
     table,
     h("div", { role: "status", hidden: hasRows }, instead),
   );

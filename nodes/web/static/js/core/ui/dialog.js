@@ -5,7 +5,7 @@ import { useContext, useId, useLayoutEffect, useRef } from "preact/hooks";
 import { t } from "../i18n.js";
 import { redraw } from "../store.js";
 import { actionButton, buttonRow, insteadOfDefault, smallText } from "./elements.js";
-import { Field, FormError, useForm } from "./form.js";
+import { FormError, useFields } from "./form.js";
 
 const opened = new Set();
 const OwnDialog = createContext(null);
@@ -116,24 +116,17 @@ export function FormDialog({ title, look, yes, no = t("cancel"), onSend, childre
 
 /**
  * Show a form until `send(values, form)` resolves to something other than null; resolves to that, or to null. What it
- * throws is shown at the fields. `hint` is a text or an element.
- *
- * `fields` has the props of each `Field`, by the name that the API's errors use. A field may also have its first `value`,
- * `isShown(inputs)`, and a `component` in place of `Field`.
+ * throws is shown at the fields. `hint` is a text or an element, and `fields` are as in `useFields`.
  */
 export const askForFields = (title, hint, fields, yes, send) =>
   openDialog(FieldsDialog, { title, hint, fields, yes, send });
 
 function FieldsDialog({ title, hint, fields, yes, send }) {
-  const all = Object.entries(fields);
-  const form = useForm("field", Object.fromEntries(all.map(([name, { value }]) => [name, value])));
-  function field([name, { component = Field, isShown = (_) => true, value: _first, ...props }]) {
-    return isShown(form.values) && h(component, { form, name, ...props });
-  }
+  const { form, elements } = useFields(fields);
   function onSend() {
     const values = form.read();
     return values && send(values, form).catch((refusal) => form.revealRefusal(refusal));
   }
   const shownHint = typeof hint === "string" ? hint && smallText(hint) : hint;
-  return h(FormDialog, { title, yes, onSend }, shownHint, all.map(field), h(FormError, { form }));
+  return h(FormDialog, { title, yes, onSend }, shownHint, elements, h(FormError, { form }));
 }

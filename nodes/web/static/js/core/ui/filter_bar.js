@@ -58,17 +58,17 @@ export function filterBar(filters, fields, look = "") {
 }
 
 /** Return a filter that is typed; `props` are the input's. A search fills the bar's free room. */
-export function textFilter(filters, name, label, { type = "text", ...props } = {}) {
+export function textFilter(filters, name, label, props = {}) {
   const onInput = ({ target }) => filters.type(name, target.value);
-  const input = h("input", { name, type, autocomplete: "off", value: filters.typed[name], onInput, ...props });
-  return h("label", { class: type === "search" ? "grows" : null }, h("span", {}, label), input);
+  const input = h("input", { name, type: "text", autocomplete: "off", value: filters.typed[name], onInput, ...props });
+  return h("label", { class: props.type === "search" ? "grows" : null }, h("span", {}, label), input);
 }
 
 /** Return a filter with pairs of value and label. A value that they lack is offered too: it may not be loaded yet. */
-export function selectFilter(filters, name, label, pairs) {
+export function selectFilter(filters, name, label, pairs, look = null) {
   const value = filters.typed[name];
   const isOffered = value === "" || pairs.some(([offered]) => String(offered) === value);
   const options = optionsOf(isOffered ? pairs : [...pairs, [value, value]]);
   const onChange = ({ target }) => filters.set({ [name]: target.value });
-  return h("label", {}, h("span", {}, label), h("select", { name, value, onChange }, options));
+  return h("label", { class: look }, h("span", {}, label), h("select", { name, value, onChange }, options));
 }

@@ -4,7 +4,8 @@ import { h } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { t } from "../i18n.js";
 import { explain } from "../problems.js";
-import { labelled, optionsOf } from "./elements.js";
+import { toast } from "../toast.js";
+import { caption, labelled, optionsOf } from "./elements.js";
 import { useRedraw } from "./hooks.js";
 
 /** @typedef {{value?: any, flaw?: string, exact?: string}} Checked `exact`: see `readRate`. */
@@ -17,6 +18,7 @@ class Form {
   error = "";
   /** The fields that are shown, by name: `{check, input, path}`. */
   fields = new Map();
+  isClosed = false;
 
   constructor(prefix, values, redraw) {
     this.prefix = prefix;
@@ -54,8 +56,9 @@ class Form {
     return this.revealFlaw();
   }
 
-  /** Show an error that belongs to no field. */
+  /** Show an error that belongs to no field; as a notification if the user has closed the form meanwhile. */
   fail(text) {
+    if (this.isClosed && text !== "") toast(text, "bad");
     this.error = text;
     this.redraw();
     return null;
@@ -97,7 +100,21 @@ class Form {
 export function useForm(prefix, values = {}) {
   const redraw = useRedraw();
   const [form] = useState(() => new Form(prefix, values, redraw));
+  useLayoutEffect(() => () => (form.isClosed = true), []);
   return form;
+}
+
+/**
+ * Return a form and its drawn fields. `fields` has the props of each `Field`, by the name that the API's errors use. A
+ * field may also have its first `value`, `isShown(inputs)`, and a `component` in place of `Field`.
+ */
+export function useFields(fields) {
+  const all = Object.entries(fields);
+  const form = useForm("field", Object.fromEntries(all.map(([name, { value }]) => [name, value])));
+  function draw([name, { component = Field, isShown = (_) => true, value: _first, ...props }]) {
+    return isShown(form.values) && h(component, { form, name, ...props });
+  }
+  return { form, elements: all.map(draw) };
 }
 
 /**
@@ -126,6 +143,7 @@ export function Field({
   path,
   options,
   onEdit,
+  hint,
   look = "",
   ...props
 }) {
@@ -141,7 +159,7 @@ export function Field({
   const described = { "aria-describedby": `${id}-flaw`, "aria-invalid": name in form.flaws || null };
   const inputProps = { id, ref, autocomplete: "off", ...described, [property]: entered(), onInput, ...props };
   const input = h(tagName, inputProps, options && optionsOf(options));
-  return h("div", { class: `field ${look}` }, labelled(label, input), flawText(form, name, id));
+  return h("div", { class: `field ${look}` }, labelled(label, input), flawText(form, name, id), hint && caption(hint));
 }
 
 /** Return the error of the field whose input has this id. */

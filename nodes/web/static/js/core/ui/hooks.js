@@ -1,7 +1,7 @@
 // Hooks by which views read from the API, follow the time, and keep state that is only theirs.
 
 import { useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
-import { get, joinPages } from "../api.js";
+import { firstPages, get } from "../api.js";
 import { keepResponse, readResponse } from "../responses.js";
 import { store } from "../store.js";
 
@@ -33,24 +33,24 @@ export const useGet = (path, values = {}, everyMs = REFRESH_MS) =>
   useRead(path && [path, values], () => get(path, values), everyMs);
 
 /**
- * As `useGet`, for a list of all nodes that is read page by page. The data is `{items, missing, pages}`. The result also
- * has `items`, `hasMore` and `readMore()`. `laterValues` are added to the query of every page but the first.
+ * As `useRead`, for a list that grows on request. `load(count, known)` resolves to `count` pages of it, with `hasMore`.
+ * `known` is the present data if only the last page is new. The result also has `hasMore` and `readMore()`.
  */
-export function usePages(path, values, everyMs = REFRESH_MS, laterValues = {}) {
-  const wanted = useMemo(() => ({ count: 1 }), [JSON.stringify([path, values])]);
-  async function load(known = []) {
-    const pages = known.length > 0 ? [...known] : [await get(path, values)];
-    while (pages.length < wanted.count && pages.at(-1).next_cursor)
-      pages.push(await get(path, { ...values, ...laterValues, cursor: pages.at(-1).next_cursor }));
-    return { ...joinPages(pages), pages };
-  }
-  const reading = useRead(path && ["pages", path, values], load, everyMs);
-  const { items = [], pages = [] } = reading.data ?? {};
+export function useLongRead(key, load, everyMs = REFRESH_MS) {
+  const wanted = useMemo(() => ({ count: 1 }), [JSON.stringify(key)]);
+  const reading = useRead(key, () => load(wanted.count), everyMs);
   function readMore() {
-    wanted.count = pages.length + 1;
-    return reading.refresh(() => load(pages));
+    wanted.count += 1;
+    return reading.refresh(() => load(wanted.count, reading.data));
   }
-  return { ...reading, items, hasMore: Boolean(pages.at(-1)?.next_cursor), readMore };
+  return { ...reading, hasMore: Boolean(reading.data?.hasMore), readMore };
+}
+
+/** As `useLongRead`, for the `firstPages` of a list of the API. The result also has `items`. A falsy path reads nothing. */
+export function usePages(path, values, everyMs = REFRESH_MS, laterValues = {}) {
+  const load = (count, known) => firstPages(path, values, count, known?.pages, laterValues);
+  const reading = useLongRead(path && ["pages", path, values], load, everyMs);
+  return { ...reading, items: reading.data?.items ?? [] };
 }
 
 /** Return a function that draws this component again. */

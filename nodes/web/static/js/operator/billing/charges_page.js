@@ -28,13 +28,13 @@ import { DataTable, tableColumn } from "../../core/ui/data_table.js";
 import { downloadButton } from "../../core/ui/download.js";
 import { smallText } from "../../core/ui/elements.js";
 import { filterBar, selectFilter, textFilter, useFilters } from "../../core/ui/filter_bar.js";
-import { useGet, useRead } from "../../core/ui/hooks.js";
+import { useGet } from "../../core/ui/hooks.js";
 import { emptyState } from "../../core/ui/icons.js";
 import { LazyView } from "../../core/ui/lazy_view.js";
 import { figureTile, olderButton, PageHeader, statusNote, tiles, twoLines } from "../../core/ui/page_parts.js";
 import { localText, midnight, OWN_ZONE, zoneOf } from "../../core/zones.js";
 import { useCompany } from "../parts/company_filter.js";
-import { readSites } from "../sites/sites.js";
+import { useSites } from "../sites/sites.js";
 import { TotalsTable } from "./totals_table.js";
 
 const PERIODS = ["today", "month", "last_month", "all", "range"];
@@ -113,7 +113,7 @@ function mistakeIn({ from_ms: fromMs, until_ms: untilMs, id_tag: card }) {
 
 function ChargeFilters({ filters }) {
   const { period, driver, site, zone } = filters.values;
-  const sites = useRead("sites", () => readSites()).data?.items ?? [];
+  const sites = useSites().data?.items ?? [];
   const select = (name, options) => selectFilter(filters, name, t(`charges.${name}`), options);
   const input = (name, props) => textFilter(filters, name, t(`charges.${name}`), props);
   const orAny = (name, options) => [["", t(`charges.any_${name}`)], ...options];

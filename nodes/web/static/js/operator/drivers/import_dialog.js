@@ -1,16 +1,19 @@
 // Dialog that imports drivers from a table: choose a file, check the preview, import.
 
+import { h } from "preact";
+import { useState } from "preact/hooks";
 import { call, get } from "../../core/api.js";
 import { contactPath } from "../../core/contacts.js";
-import { askWithForm, inform } from "../../core/dialog.js";
-import { errorText, h, setChildren, setText, smallText, statusText } from "../../core/dom.js";
 import { partlyText } from "../../core/everywhere.js";
-import { formField } from "../../core/form_field.js";
 import { t } from "../../core/i18n.js";
-import { warningNote } from "../../core/icons.js";
-import { addStyles } from "../../core/lazy_view.js";
-import { dataTable, tableColumn, twoLines } from "../../core/page_parts.js";
+import { addStyles } from "../../core/page.js";
 import { toast } from "../../core/toast.js";
+import { DataTable, tableColumn } from "../../core/ui/data_table.js";
+import { FormDialog, inform, openDialog } from "../../core/ui/dialog.js";
+import { errorText, smallText, stack, statusText } from "../../core/ui/elements.js";
+import { Field, useForm } from "../../core/ui/form.js";
+import { warningNote } from "../../core/ui/icons.js";
+import { twoLines } from "../../core/ui/page_parts.js";
 import { explainForDrivers } from "./driver_name.js";
 import { mailInvitations, writeDrivers } from "./import_requests.js";
 
@@ -19,83 +22,73 @@ await addStyles("drivers.css");
 const FILE_BYTES_MAX = 65_536; // the nodes' limit for a request's body
 
 /** Show the dialog. Resolves when it is closed. */
-export function importDrivers() {
-  let plan = null; // the node's preview of the chosen file
-  const file = formField({
-    id: "import-file",
-    label: t("import.file"),
-    type: "file",
-    accept: ".csv,.tsv,.txt,.xlsx",
-    onchange: showPreview,
-    onclick: forgetFile,
-  });
-  const preview = h("div", { class: "stack" });
-  const invite = formField({ id: "import-invite", label: t("import.invite"), type: "checkbox" });
-  const mailChoice = h("div", { class: "choices", hidden: true }, invite.element);
-  const progress = statusText();
-  const error = errorText();
+export const importDrivers = () => openDialog(ImportDialog);
+
+/** Resolve to the node's preview of a file, with `mayInvite`: whether the drivers can get invitations by mail. */
+async function readPlan(file) {
+  const { data: plan } = await call("POST", "/v1/driver-imports/preview", { body: file });
+  const addressee = plan.drivers.find((driver) => driver.email);
+  const hasMail = addressee !== undefined && (await get(contactPath(addressee.driver_id))).has_mail;
+  return { ...plan, mayInvite: hasMail && plan.problems.length === 0 };
+}
+
+function ImportDialog() {
+  const form = useForm("import");
+  const [plan, setPlan] = useState(null);
+  const [isWriting, setWriting] = useState(false);
+
+  function choose(file) {
+    setPlan(null);
+    form.set({ file });
+    form.fail("");
+  }
 
   /** Empty the input, because a browser reports no change if the user corrects a file and chooses it again. */
-  function forgetFile() {
-    file.fill("");
-    plan = null;
-    mailChoice.hidden = true;
-    setChildren(preview);
-    setText(error, "");
+  function forgetFile({ target }) {
+    target.value = "";
+    choose(null);
   }
 
-  async function showPreview() {
-    const [chosen] = file.input.files;
-    plan = null;
-    if (chosen === undefined) return;
-    if (chosen.size > FILE_BYTES_MAX) return file.refuse(t("import.too_large"));
-    try {
-      const { data } = await call("POST", "/v1/driver-imports/preview", { body: chosen });
-      const addressee = data.drivers.find((driver) => driver.email);
-      const hasMail = addressee !== undefined && (await get(contactPath(addressee.driver_id))).has_mail;
-      if (chosen !== file.input.files[0]) return; // another file was chosen meanwhile
-      plan = data;
-      mailChoice.hidden = !hasMail || plan.problems.length > 0;
-      setChildren(preview, previewOf(plan));
-    } catch (failure) {
-      file.refuse(explainForDrivers(failure));
-    }
+  async function showPreview({ target }) {
+    const [file] = target.files;
+    choose(file);
+    if (file === undefined) return;
+    if (file.size > FILE_BYTES_MAX) return form.refuse("file", t("import.too_large"));
+    const found = await readPlan(file).catch((failure) => form.refuse("file", explainForDrivers(failure)));
+    if (file === form.values.file) setPlan(found);
   }
 
-  async function save() {
-    if (plan === null || plan.problems.length > 0) {
-      file.refuse(t(plan === null ? "import.choose" : "import.correct"));
-      file.reveal();
-      return null;
-    }
-    const { drivers } = plan;
-    const invites = !mailChoice.hidden && invite.input.checked;
-    setText(error, "");
-    setText(progress, t("import.writing"));
-    try {
-      const result = await writeDrivers(drivers);
-      if (result.missing.length > 0) {
-        report(partlyText(result));
-        return null;
-      }
-      toast(t("import.done", { count: drivers.length }));
-      if (invites) await reportInvitations(await mailInvitations(drivers));
-      return true;
-    } catch (failure) {
-      report(`${explainForDrivers(failure)} ${t("import.interrupted")}`);
-      return null;
-    } finally {
-      setText(progress, "");
-    }
+  async function write({ drivers, mayInvite }) {
+    const result = await writeDrivers(drivers);
+    if (result.missing.length > 0) return form.fail(partlyText(result));
+    toast(t("import.done", { count: drivers.length }));
+    if (mayInvite && form.values.invite) await reportInvitations(await mailInvitations(drivers));
+    return true;
   }
 
-  function report(failure) {
-    if (error.isConnected) setText(error, failure);
-    else toast(failure, "bad"); // the dialog was closed meanwhile
+  function onSend() {
+    if (plan === null) return form.refuse("file", t("import.choose"));
+    if (plan.problems.length > 0) return form.refuse("file", t("import.correct"));
+    form.fail("");
+    setWriting(true);
+    return write(plan)
+      .catch((failure) => form.fail(`${explainForDrivers(failure)} ${t("import.interrupted")}`))
+      .finally(() => setWriting(false));
   }
 
-  const content = [smallText(t("import.hint")), file.element, preview, mailChoice, progress, error];
-  return askWithForm(t("import.title"), content, t("import.save"), save, "import-form");
+  // A page can't set a file input's value, so the field leaves that to the browser.
+  const fileProps = { type: "file", accept: ".csv,.tsv,.txt,.xlsx", value: undefined, onInput: null };
+  const invite = h(Field, { form, name: "invite", label: t("import.invite"), type: "checkbox" });
+  return h(
+    FormDialog,
+    { title: t("import.title"), look: "import-form", yes: t("import.save"), onSend },
+    smallText(t("import.hint")),
+    h(Field, { form, name: "file", label: t("import.file"), ...fileProps, onChange: showPreview, onClick: forgetFile }),
+    stack(plan && previewOf(plan)),
+    plan?.mayInvite && h("div", { class: "choices" }, invite),
+    statusText(isWriting && t("import.writing")),
+    errorText(form.error),
+  );
 }
 
 /** Say how many invitations were mailed. Failures get a dialog, because a notification would disappear unread. */
@@ -112,7 +105,8 @@ function previewOf({ drivers, problems, notes }) {
     const lines = problems.map((problem) => h("p", {}, t("import.problem", problem)));
     return [warningNote(h("div", {}, lines), { role: "alert" }), noteLines];
   }
-  const table = dataTable({
+  const table = h(DataTable, {
+    items: drivers,
     label: t("page.drivers"),
     columns: [
       tableColumn("drivers.name", (driver) => twoLines(driver.driver_id, !driver.is_new && t("import.known"))),
@@ -121,11 +115,10 @@ function previewOf({ drivers, problems, notes }) {
       tableColumn("page.cards", (driver) => driver.cards.join(", ")),
       tableColumn("import.groups", (driver) => driver.groups.join(", ")),
     ],
-    key: (driver) => driver.driver_id,
+    keyOf: (driver) => driver.driver_id,
+    tabindex: 0, // so that the keyboard can scroll the table
   });
-  table.show(drivers);
-  table.element.tabIndex = 0; // so that the keyboard can scroll the table
   const added = drivers.filter((driver) => driver.is_new).length;
   const totals = h("p", { role: "status" }, t("import.totals", { added, known: drivers.length - added }));
-  return [totals, noteLines, table.element];
+  return [totals, noteLines, table];
 }

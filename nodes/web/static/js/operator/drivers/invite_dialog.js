@@ -1,14 +1,16 @@
 // Dialogs that invite a driver: the name, and then the link with its QR code.
 
+import { h } from "preact";
+import { useRef, useState } from "preact/hooks";
 import { call } from "../../core/api.js";
-import { askWithForm, closingButton, showDialog } from "../../core/dialog.js";
-import { actionButton, buttonRow, h, primaryButton, s, setText, smallText } from "../../core/dom.js";
-import { formField } from "../../core/form_field.js";
-import { date } from "../../core/format.js";
+import { date, joinWords } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { icon, warningNote } from "../../core/icons.js";
-import { addStyles } from "../../core/lazy_view.js";
+import { addStyles } from "../../core/page.js";
 import { toast } from "../../core/toast.js";
+import { askForFields, closingButton, Dialog, openDialog } from "../../core/ui/dialog.js";
+import { actionButton, buttonRow, primaryButton, smallText } from "../../core/ui/elements.js";
+import { needed } from "../../core/ui/form.js";
+import { icon, warningNote } from "../../core/ui/icons.js";
 import { explainForDrivers, settledName } from "./driver_name.js";
 
 await addStyles("drivers.css");
@@ -19,8 +21,9 @@ const LOOPBACK = /^(localhost|.*\.localhost|127(\.\d+){3}|\[::1\])$/;
 
 /** Invite a driver; without a `name`, ask for it. Resolves when all dialogs are closed. */
 export async function invite(name = null) {
-  const invitation = name === null ? await askForName() : await create(name, (text) => toast(text, "bad"));
-  if (invitation !== null) await showLink(invitation);
+  const onError = (error) => toast(explainForDrivers(error), "bad");
+  const invitation = await (name === null ? askForName() : create(name).catch(onError));
+  if (invitation) await openDialog(LinkDialog, invitation);
 }
 
 /**
@@ -34,74 +37,52 @@ export function mailInvitation(name) {
 }
 
 function askForName() {
-  const field = formField({ id: "invited-name", label: t("drivers.name"), maxlength: 100, autofocus: true });
-  return askWithForm(
-    t("drivers.invite"),
-    [field.element, smallText(t("drivers.name_help"))],
-    t("drivers.make_link"),
-    () => {
-      const typed = field.input.value.trim().replaceAll(/\s+/g, " ");
-      if (typed !== "") return create(typed, field.refuse, true);
-      field.refuse(t("drivers.name_needed"));
-      return null;
-    },
-  );
+  const check = (text) => needed(text.replaceAll(/\s+/g, " "), "drivers.name_needed");
+  const fields = {
+    name: { id: "invited-name", label: t("drivers.name"), check, maxlength: 100, autofocus: true },
+    help: { component: () => smallText(t("drivers.name_help")) },
+  };
+  const send = ({ name }, form) => create(name, true).catch((error) => form.refuse("name", explainForDrivers(error)));
+  return askForFields(t("drivers.invite"), null, fields, t("drivers.make_link"), send);
 }
 
-/** Resolve to a new invitation, or to null after `refuse(why)` or a cancelled question. */
-async function create(typed, refuse, isTyped = false) {
-  try {
-    const name = await settledName(typed, { asksIfKnown: isTyped });
-    if (name === null) return null;
-    return (
-      await call("POST", "/v1/invitations", {
-        body: { driver_id: name, is_new: true, page_url: location.origin + location.pathname },
-      })
-    ).data;
-  } catch (error) {
-    refuse(explainForDrivers(error));
-    return null;
-  }
+/** Resolve to a new invitation, or to null after a cancelled question. */
+async function create(typed, asksIfKnown = false) {
+  const name = await settledName(typed, { asksIfKnown });
+  if (name === null) return null;
+  const body = { driver_id: name, is_new: true, page_url: location.origin + location.pathname };
+  return (await call("POST", "/v1/invitations", { body })).data;
 }
 
-function showLink({ driver_id: name, url, qr, nodes, expires_ms: expiresMs }) {
-  const link = h("input", {
-    readonly: true,
-    class: "mono",
-    value: url,
-    "aria-label": t("drivers.link"),
-    onfocus: () => link.select(),
-  });
-  const copied = h("span", { class: "soft small", role: "status" });
+function LinkDialog({ driver_id: name, url, qr, nodes, expires_ms: expiresMs }) {
+  const link = useRef(null);
+  const [copied, setCopied] = useState("");
   async function copy() {
-    link.focus();
+    link.current.focus();
     try {
       await navigator.clipboard.writeText(url);
-      setText(copied, t("drivers.copied"));
+      setCopied(t("drivers.copied"));
     } catch {
-      setText(copied, t("drivers.copy_yourself")); // pages without TLS have no clipboard
+      setCopied(t("drivers.copy_yourself")); // pages without TLS have no clipboard
     }
   }
+  const limit = nodes !== null && t("drivers.only_at", { nodes: nodes.join(", ") });
+  const onFocus = () => link.current.select();
   const share = navigator.share && actionButton(t("drivers.share"), () => navigator.share({ url }).catch(() => {}));
-  return showDialog(h("h2", {}, t("drivers.link_for", { name })), [
+  return h(
+    Dialog,
+    { title: t("drivers.link_for", { name }) },
     qrCode(qr),
-    h(
-      "p",
-      {},
-      t("drivers.link_help", { date: date(expiresMs) }),
-      nodes === null ? null : ` ${t("drivers.only_at", { nodes: nodes.join(", ") })}`,
-    ),
-    LOOPBACK.test(location.hostname)
-      ? warningNote(h("p", {}, t("drivers.loopback", { host: location.hostname })))
-      : null,
-    link,
+    h("p", {}, joinWords([t("drivers.link_help", { date: date(expiresMs) }), limit])),
+    LOOPBACK.test(location.hostname) && warningNote(h("p", {}, t("drivers.loopback", { host: location.hostname }))),
+    h("input", { ref: link, readOnly: true, class: "mono", value: url, "aria-label": t("drivers.link"), onFocus }),
     buttonRow(
       primaryButton([icon("copy"), t("drivers.copy")], copy, { autofocus: true }),
       share,
       closingButton(t("drivers.done")),
     ),
-    copied,
-  ]);
+    h("span", { class: "soft small", role: "status" }, copied),
+  );
 }
 
 /** Draw rows of 0 and 1; dark on light in both themes, as cameras expect. */
@@ -112,7 +93,7 @@ function qrCode(rows) {
       ({ 0: run, index }) => `M${index + MARGIN} ${y + MARGIN}h${run.length}v1h-${run.length}z`,
     ),
   );
-  return s(
+  return h(
     "svg",
     {
       class: "qr-code",
@@ -121,7 +102,7 @@ function qrCode(rows) {
       "aria-label": t("drivers.qr"),
       "shape-rendering": "crispEdges",
     },
-    s("rect", { width: size, height: size, fill: "#fff" }),
-    s("path", { d: runs.join(""), fill: "#000" }),
+    h("rect", { width: size, height: size, fill: "#fff" }),
+    h("path", { d: runs.join(""), fill: "#000" }),
   );
 }

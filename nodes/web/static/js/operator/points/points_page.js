@@ -13,11 +13,9 @@ import { DataTable, tableColumn } from "../../core/ui/data_table.js";
 import { actionButton, buttonLink, searchInput, statusText } from "../../core/ui/elements.js";
 import { useShowMore } from "../../core/ui/hooks.js";
 import { icon } from "../../core/ui/icons.js";
-import { legacyView } from "../../core/ui/legacy.js";
 import { PageHeader, Section, statusNote, twoLines } from "../../core/ui/page_parts.js";
 import { zoneOf } from "../../core/zones.js";
-import { followNodes } from "../cluster.js";
-import { siteList } from "../sites/site_list.js";
+import { SiteList } from "../sites/site_list.js";
 import { CompanySection } from "./company_section.js";
 import { NewPointPage, PointPage } from "./point_page.js";
 import { PointRow } from "./point_row.js";
@@ -27,13 +25,6 @@ await addStyles("points.css");
 const ROWS_FIRST = 25; // so that sites and the company stay within reach
 const ROWS_MOST = 200;
 const COLUMNS = ["point", "node", "power", "price", "service"];
-
-const SiteList = legacyView((place, { chosen }) => {
-  const sites = siteList({ chosen });
-  place.append(sites.element);
-  const end = followNodes(() => sites.read());
-  return () => [end(), sites.end()];
-});
 
 /** The page of all points, of a new point, or of the point with this id. */
 export function View({ id, query }) {
@@ -65,7 +56,7 @@ function PointsPage({ query }) {
       h(PointTable, { found: wanted(points.all()), searched }),
     ),
     h(RetiredPoints, { found: wanted(points.retired()) }),
-    h(SiteList, { chosen: query.site }),
+    h(SiteList, { wantedId: query.site }),
     h(CompanySection),
   ];
 }

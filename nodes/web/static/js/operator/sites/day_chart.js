@@ -1,54 +1,41 @@
 // Chart of one day at a site: a row for each point, with the point's reservations as bars and as buttons.
 
-import { actionButton, h, showText, smallText, stack } from "../../core/dom.js";
+import { h } from "preact";
 import { joinFacts, joinWords, time, windowOnDay, zoneNote } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { dataTable, tableColumn, tag } from "../../core/page_parts.js";
 import { isUnusable } from "../../core/point_facts.js";
 import { now } from "../../core/server_time.js";
+import { DataTable, tableColumn } from "../../core/ui/data_table.js";
+import { actionButton, smallText, stack } from "../../core/ui/elements.js";
+import { tag } from "../../core/ui/page_parts.js";
 import { localText, timesOf } from "../../core/zones.js";
 
 const TAG_KINDS = { RESERVED: "good", ACTIVE: "busy", NO_SHOW: "bad" };
 const LABELLED_HOURS = ["00", "03", "06", "09", "12", "15", "18", "21"];
 
 /**
- * Return `{element, show(day, points, reservations), clear(state)}`. `day` is `{zone, fromMs, untilMs}`, and `state`
- * that of a `listReader`.
- * `onChoose(reservation)` is called when the user chooses a reservation.
+ * The chart of a `day` of `dayOf`. `reservations` is undefined until they are read, and `state` is that of `useRead`.
+ * `onChoose(reservation)` is called when the user chooses one.
  */
-export function dayChart(onChoose) {
-  let day = null;
-  const hint = smallText();
-  const table = dataTable({
+export function DayChart({ day, reservations, state, onChoose }) {
+  const isToday = day.fromMs <= now() && now() < day.untilMs;
+  const hours = hourLabels(day);
+  const reservationsAt = (point) => reservations.filter((reservation) => reservation.point_id === point.id);
+  const table = h(DataTable, {
     label: t("operator.points"),
+    look: isToday ? "site-day is-today" : "site-day",
+    style: { "--now": `${percentOfDay(now(), day)}%` },
+    items: reservations ? day.groupPoints : [],
+    state,
     columns: [
-      tableColumn("operator.point", ({ point }) => pointLabel(point)),
-      tableColumn("ahead.show", ({ reservations }) => timeline(reservations, day, onChoose), { wide: true }),
+      tableColumn("operator.point", pointLabel),
+      tableColumn("ahead.show", (point) => [hours, timeline(reservationsAt(point), day, onChoose)], { wide: true }),
     ],
-    key: ({ point }) => point.id,
     empty: t("site_day.no_points"),
   });
-  table.element.classList.add("site-day");
-
-  function show(shownDay, points, reservations) {
-    day = shownDay;
-    const reservationsAt = (point) => reservations.filter((reservation) => reservation.point_id === point.id);
-    table.show(points.map((point) => ({ point, reservations: reservationsAt(point) })));
-    // The style sheet draws the present time, so that rows stay as they are and keep the focus.
-    const isToday = day.fromMs <= now() && now() < day.untilMs;
-    table.element.classList.toggle("is-today", isToday);
-    table.element.style.setProperty("--now", `${percentOfDay(now(), day)}%`);
-    const present = isToday && t("site_day.now", { time: time(now(), day.zone) });
-    const zone = zoneNote(day.zone) && t("site_day.zone", { zone: day.zone });
-    showText(hint, joinWords([t("site_day.hint"), zone, present]));
-  }
-
-  function clear(state) {
-    table.show([], state);
-    showText(hint, "");
-  }
-
-  return { element: stack(table.element, hint), show, clear };
+  const present = isToday && t("site_day.now", { time: time(now(), day.zone) });
+  const zone = zoneNote(day.zone) && t("site_day.zone", { zone: day.zone });
+  return stack(table, reservations && smallText(joinWords([t("site_day.hint"), zone, present])));
 }
 
 /** Return why nobody can charge at a point now, in a word or two; false if the point works. */
@@ -69,32 +56,29 @@ const percentOfDay = (ms, { fromMs, untilMs }) =>
 /** Return the hour labels. Each is placed by its own time, because a day has 23 or 25 hours when clocks change. */
 function hourLabels(day) {
   const date = localText(day.fromMs, day.zone).slice(0, 10);
-  const labels = h("div", { class: "hours", "aria-hidden": "true" });
-  for (const hour of LABELLED_HOURS) {
+  function label(hour) {
     const [hourMs] = timesOf(`${date}T${hour}:00`, day.zone);
-    if (hourMs === undefined) continue;
-    const label = labels.appendChild(h("span", {}, hour));
-    label.style.left = `${percentOfDay(hourMs, day)}%`;
+    return hourMs !== undefined && h("span", { style: { left: `${percentOfDay(hourMs, day)}%` } }, hour);
   }
-  return labels;
+  return h("div", { class: "hours", "aria-hidden": "true" }, LABELLED_HOURS.map(label));
 }
 
 function timeline(reservations, day, onChoose) {
-  const track = h("div", { class: "track" });
-  const buttons = h("div", { class: "chips" });
-  for (const reservation of reservations) {
-    const { id, status, start_ms: startMs } = reservation;
-    const endMs = Math.max(startMs, reservation.released_ms ?? reservation.end_ms);
-    const kind = TAG_KINDS[status] ?? "";
-    const choose = () => onChoose(reservation);
-    const bar = track.appendChild(h("i", { class: kind, onclick: choose }));
-    bar.style.left = `${percentOfDay(startMs, day)}%`;
-    bar.style.right = `${100 - percentOfDay(endMs, day)}%`;
-    const times = windowOnDay(startMs, endMs, day.fromMs, day.zone);
-    const state = status !== "RESERVED" && t(`reservation.${status}`);
-    // The table keeps elements that look the same, with their listeners. The id tells two reservations apart.
-    const props = { class: `tag ${kind}`, dataset: { id } };
-    buttons.append(actionButton(joinFacts([times, reservation.driver_id, state]), choose, props));
+  const endOf = (reservation) => Math.max(reservation.start_ms, reservation.released_ms ?? reservation.end_ms);
+  function bar(reservation) {
+    const left = `${percentOfDay(reservation.start_ms, day)}%`;
+    const right = `${100 - percentOfDay(endOf(reservation), day)}%`;
+    return h("i", {
+      class: TAG_KINDS[reservation.status],
+      style: { left, right },
+      onClick: () => onChoose(reservation),
+    });
   }
-  return [hourLabels(day), track, buttons];
+  function button(reservation) {
+    const { id, status } = reservation;
+    const times = windowOnDay(reservation.start_ms, endOf(reservation), day.fromMs, day.zone);
+    const text = joinFacts([times, reservation.driver_id, status !== "RESERVED" && t(`reservation.${status}`)]);
+    return actionButton(text, () => onChoose(reservation), { key: id, class: `tag ${TAG_KINDS[status] ?? ""}` });
+  }
+  return [h("div", { class: "track" }, reservations.map(bar)), h("div", { class: "chips" }, reservations.map(button))];
 }

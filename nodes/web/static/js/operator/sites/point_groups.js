@@ -9,6 +9,7 @@ import { midnight, zoneOf } from "../../core/zones.js";
 
 const LOOSE_POINTS_MAX = 20; // of a group without a site, which costs a request for each point
 const PAGE = 50;
+export const POLL_MS = 5_000;
 
 /**
  * Return the user's groups `{id, name, time_zone, isSite, points}`, the sites first. Points without a site are grouped by

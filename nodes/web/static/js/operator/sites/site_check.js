@@ -1,15 +1,19 @@
 // What a site's stations take, report and obey: in a dialog that checks them, and on a station's page.
 
+import { h } from "preact";
 import { call, get } from "../../core/api.js";
-import { pause } from "../../core/backoff.js";
-import { inform } from "../../core/dialog.js";
-import { h, stack, statusText } from "../../core/dom.js";
 import { t } from "../../core/i18n.js";
-import { tag } from "../../core/page_parts.js";
 import { nameOfPoint } from "../../core/point_store.js";
 import { explain } from "../../core/problems.js";
+import { inform } from "../../core/ui/dialog.js";
+import { stack, statusText } from "../../core/ui/elements.js";
+import { useRead } from "../../core/ui/hooks.js";
+import { tag } from "../../core/ui/page_parts.js";
 
 const POLL_MS = 2_000;
+const STATION_POLL_MS = 5_000;
+
+const pathOf = (siteId) => `/v1/sites/${siteId}/check`;
 
 /** The node's own texts are English. */
 function findings(point) {
@@ -35,26 +39,23 @@ function findings(point) {
   );
 }
 
-/** Return what is known of a station's connectors in these sites. */
-export async function findingsOfStation(stationId, siteIds) {
-  const checks = await Promise.all(siteIds.map((id) => get(`/v1/sites/${id}/check`)));
-  return checks.flatMap((check) => check.points.filter((point) => point.station_id === stationId).map(findings));
+/** What is known of a station's connectors in these sites. The page says if the node is gone. */
+export function StationFindings({ stationId, siteIds }) {
+  const load = () => Promise.all(siteIds.map((id) => get(pathOf(id))));
+  const checks = useRead(["checks", siteIds], load, STATION_POLL_MS).data ?? [];
+  const own = checks.flatMap((check) => check.points).filter((point) => point.station_id === stationId);
+  return stack(own.map(findings));
 }
 
 /** Check a site's stations, and show the findings as they come. */
-export async function checkSite(site) {
-  const status = statusText();
-  const list = h("div", { class: "stack", tabindex: 0 });
-  inform(`${t("check.title")}: ${site.name}`, stack(status, list));
-  try {
-    for (let method = "POST"; list.isConnected; method = "GET") {
-      const { data } = await call(method, `/v1/sites/${site.id}/check`);
-      status.textContent = t(data.is_running ? "check.running" : data.points.length > 0 ? "check.done" : "check.none");
-      list.replaceChildren(...data.points.map(findings));
-      if (!data.is_running) return;
-      await pause(POLL_MS).done;
-    }
-  } catch (error) {
-    status.textContent = explain(error);
-  }
+export function checkSite(site) {
+  const begun = call("POST", pathOf(site.id));
+  return inform(`${t("check.title")}: ${site.name}`, h(CheckProgress, { siteId: site.id, begun }));
+}
+
+function CheckProgress({ siteId, begun }) {
+  const { data, error } = useRead(["check", siteId], () => begun.then(() => get(pathOf(siteId))), POLL_MS);
+  const endKey = data?.points.length > 0 ? "check.done" : "check.none";
+  const status = error ? explain(error) : data && t(data.is_running ? "check.running" : endKey);
+  return stack(statusText(status), h("div", { class: "stack", tabindex: 0 }, data?.points.map(findings)));
 }

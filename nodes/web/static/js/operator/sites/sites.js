@@ -4,7 +4,10 @@ import { get } from "../../core/api.js";
 import { everywhere } from "../../core/everywhere.js";
 import { compareTexts, joinFacts, zoneNote } from "../../core/format.js";
 import { companyOf } from "../../core/point_store.js";
+import { useRead } from "../../core/ui/hooks.js";
 import { zoneOf } from "../../core/zones.js";
+
+const READ_MS = 30_000; // a site may have a year of prices
 
 /**
  * Return the labels of sites `{id, name, time_zone}`, by id. A label names a time zone other than the browser's. Sites of
@@ -26,3 +29,6 @@ export async function readSites(nodes = null) {
   const items = answers.flatMap((page) => page.items).sort((a, b) => compareTexts(a.name, b.name));
   return { items, reached, missing };
 }
+
+/** As `useRead`, for the sites of all nodes. */
+export const useSites = () => useRead("sites", () => readSites(), READ_MS);

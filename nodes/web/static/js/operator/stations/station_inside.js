@@ -1,25 +1,26 @@
-// What a station's page reads only on request: its configuration, and its last OCPP messages.
+// What a station's page reads only on request: its configuration, and its last OCPP messages. They stay out of the store,
+// which would ask the station again by itself.
 
+import { h } from "preact";
+import { useState } from "preact/hooks";
 import { call, get } from "../../core/api.js";
-import { askWithForm } from "../../core/dialog.js";
+import { clockExact, day, joinWords } from "../../core/format.js";
+import { t, tOrNull } from "../../core/i18n.js";
+import { explain } from "../../core/problems.js";
+import { toast } from "../../core/toast.js";
+import { DataTable, tableColumn } from "../../core/ui/data_table.js";
+import { askForFields } from "../../core/ui/dialog.js";
 import {
   caption,
   disclosure,
   errorText,
-  h,
   linkButton,
   searchInput,
-  setChildren,
-  setText,
   smallText,
+  stack,
   statusText,
-} from "../../core/dom.js";
-import { formField } from "../../core/form_field.js";
-import { clockExact, day, joinWords } from "../../core/format.js";
-import { t, tOrNull } from "../../core/i18n.js";
-import { busyButton, dataTable, section, tableColumn, tag, twoLines } from "../../core/page_parts.js";
-import { explain } from "../../core/problems.js";
-import { toast } from "../../core/toast.js";
+} from "../../core/ui/elements.js";
+import { busyButton, Section, tag, twoLines } from "../../core/ui/page_parts.js";
 import { patient, stationPath } from "./stations.js";
 
 const KEYS_SHOWN = 200;
@@ -29,125 +30,109 @@ const whyNot = (error) =>
   tOrNull(`config.${error.body?.station_status ?? error.kind}`) ??
   (error.kind === "station-refused" ? error.message : explain(error));
 
-/** Return a section whose button awaits `load()`, and then shows `content`. */
-function onRequest(title, label, lead, load, ...content) {
-  const error = errorText();
-  const body = h("div", { class: "stack", hidden: true }, content);
-  const button = busyButton(label, read, {}, (failure) => setText(error, whyNot(failure)));
-  async function read() {
-    setText(error, "");
-    await load();
-    body.hidden = false;
+/** A section whose button awaits `load()`. */
+function OnRequest({ title, label, lead, load, children }) {
+  const [error, setError] = useState("");
+  function read() {
+    setError("");
+    return load();
   }
-  return section(title, { actions: [button] }, smallText(lead), error, body);
+  const button = busyButton(label, read, { onError: (failure) => setError(whyNot(failure)) });
+  return h(Section, { title, actions: button }, smallText(lead), errorText(error), children);
 }
 
-/** Return the section with a station's configuration. */
-export function stationConfiguration(station) {
+/** The section with a station's configuration. */
+export function StationConfiguration({ station }) {
   const path = stationPath(station, "/configuration");
-  const needRestart = new Set();
-  let items = [];
-  const search = searchInput(t("config.search"), { oninput: draw });
-  const note = statusText();
-  const columns = [
-    tableColumn("config.key", ({ key }) => key),
-    tableColumn(
-      "config.value",
-      ({ key, value, is_secret: isSecret }) =>
-        twoLines(
-          value ?? (isSecret ? t("config.secret") : "–"),
-          needRestart.has(key) && tag(t("config.needs_restart"), "warn"),
-        ),
-      { wide: true },
-    ),
-    {
-      label: "",
-      cell: ({ key, is_read_only: isFixed }) =>
-        isFixed
-          ? tag(t("config.read_only"))
-          : linkButton(t("config.change"), () => change(key), { "aria-label": `${t("config.change")} ${key}` }),
-    },
-  ];
-  const table = dataTable({ label: t("config.title"), columns, key: ({ key }) => key, empty: t("config.none") });
+  const [configuration, setConfiguration] = useState(null);
+  const [restartKeys, setRestartKeys] = useState([]); // of the changes that the station applies at its next start
+  const load = async () => setConfiguration(await get(path, {}, patient));
 
-  function draw() {
-    table.show(
-      items.filter(({ key }) => key.toLowerCase().includes(search.value.trim().toLowerCase())).slice(0, KEYS_SHOWN),
-    );
-  }
-
-  async function load() {
-    const { data } = await call("GET", path, patient);
-    items = data.items;
-    setText(
-      note,
-      joinWords([
-        !data.is_complete && t("config.incomplete"),
-        items.length > KEYS_SHOWN && t("config.most", { shown: KEYS_SHOWN }),
-      ]),
-    );
-    draw();
-  }
-
-  async function change(key) {
-    const item = items.find((each) => each.key === key);
-    const field = formField({
-      id: "config-value",
-      label: t("config.value"),
-      check: (value) => (value === "" && item.is_secret ? { flaw: t("config.enter") } : { value }),
-      spellcheck: "false",
-      autocapitalize: "none",
-    });
-    field.fill(item.is_secret ? "" : (item.value ?? ""));
-    const changed = await askWithForm(
-      key,
-      field.element,
-      t("save"),
-      async () => {
-        const { value } = field.read();
-        if (value === undefined) return null;
-        try {
-          return { value, ...(await call("POST", path, { body: { key, value }, ...patient })).data };
-        } catch (error) {
-          field.refuse(whyNot(error));
-          return null;
-        }
-      },
-      "station-dialog",
-    );
+  async function change(item) {
+    const { key } = item;
+    const changed = await askForValue(path, item);
     if (changed === null) return;
     if (!item.is_secret) item.value = changed.value;
-    if (changed.needs_restart) needRestart.add(key);
+    setRestartKeys(changed.needs_restart ? [...restartKeys, key] : [...restartKeys]);
     toast(t(changed.needs_restart ? "config.saved_restart" : "config.saved", { key }));
-    draw();
   }
 
-  return onRequest(t("config.title"), t("config.read"), t("config.lead"), load, search, note, table.element);
+  const content = configuration && h(ConfigurationTable, { configuration, restartKeys, change });
+  return h(OnRequest, { title: t("config.title"), label: t("config.read"), lead: t("config.lead"), load }, content);
 }
 
-/** Return the section with a station's last messages. */
-export function stationMessages(station) {
-  const list = h("ol", { class: "card station-messages" });
-  function row({ at_ms: atMs, direction, type, action, text, is_cut: isCut }) {
-    const kind = type === "call" ? null : tag(t(`messages.${type}`), type === "result" ? "" : "bad");
-    const head = h(
-      "p",
-      { class: "line" },
-      h("strong", {}, `${direction === "to-station" ? "→" : "←"} ${action ?? ""}`),
-      kind,
-      caption(`${t(`messages.${direction}`)} · ${day(atMs)} ${clockExact(atMs)}`),
+function ConfigurationTable({ configuration: { items, is_complete: isComplete }, restartKeys, change }) {
+  const [searched, setSearched] = useState("");
+  const found = items.filter(({ key }) => key.toLowerCase().includes(searched.trim().toLowerCase()));
+  const valueOfKey = ({ key, value, is_secret: isSecret }) =>
+    twoLines(
+      value ?? (isSecret ? t("config.secret") : "–"),
+      restartKeys.includes(key) && tag(t("config.needs_restart"), "warn"),
     );
-    const whole = h("code", {}, isCut ? `${text} …` : text);
-    return h(
-      "li",
-      {},
-      head,
-      text.length <= CHARS_SHOWN ? whole : disclosure(h("code", {}, `${text.slice(0, CHARS_SHOWN / 2)} …`), whole),
+  const changeButton = (item) =>
+    linkButton(t("config.change"), () => change(item), { "aria-label": `${t("config.change")} ${item.key}` });
+  const table = h(DataTable, {
+    label: t("config.title"),
+    items: found.slice(0, KEYS_SHOWN),
+    columns: [
+      tableColumn("config.key", ({ key }) => key),
+      tableColumn("config.value", valueOfKey, { wide: true }),
+      { label: "", cell: (item) => (item.is_read_only ? tag(t("config.read_only")) : changeButton(item)) },
+    ],
+    keyOf: ({ key }) => key,
+    empty: t("config.none"),
+  });
+  const notes = [
+    !isComplete && t("config.incomplete"),
+    items.length > KEYS_SHOWN && t("config.most", { shown: KEYS_SHOWN }),
+  ];
+  const search = searchInput(t("config.search"), {
+    value: searched,
+    onInput: ({ target }) => setSearched(target.value),
+  });
+  return stack(search, statusText(joinWords(notes)), table);
+}
+
+/** Ask for a key's new value, and send it to the station. Resolves to `{value, needs_restart}`, or to null. */
+function askForValue(path, { key, value: present, is_secret: isSecret }) {
+  const field = {
+    id: "config-value",
+    label: t("config.value"),
+    value: isSecret ? "" : present,
+    check: (value) => (value === "" && isSecret ? { flaw: t("config.enter") } : { value }),
+    spellcheck: false,
+    autocapitalize: "none",
+  };
+  const save = ({ value }, form) =>
+    call("POST", path, { body: { key, value }, ...patient }).then(
+      ({ data }) => ({ value, ...data }),
+      (error) => form.refuse("value", whyNot(error)),
     );
-  }
-  async function load() {
-    const { items } = await get(stationPath(station, "/messages"));
-    setChildren(list, items.length === 0 ? h("li", { class: "soft" }, t("messages.none")) : items.map(row));
-  }
-  return onRequest(t("messages.title"), t("messages.read"), t("messages.lead"), load, list);
+  return askForFields(key, null, { value: field }, t("save"), save);
+}
+
+/** The section with a station's last messages. */
+export function StationMessages({ station }) {
+  const [messages, setMessages] = useState(null);
+  const load = async () => setMessages((await get(stationPath(station, "/messages"))).items);
+  const rows = messages?.length > 0 ? messages.map(messageItem) : h("li", { class: "soft" }, t("messages.none"));
+  const content = messages && stack(h("ol", { class: "card station-messages" }, rows));
+  return h(
+    OnRequest,
+    { title: t("messages.title"), label: t("messages.read"), lead: t("messages.lead"), load },
+    content,
+  );
+}
+
+function messageItem({ at_ms: atMs, direction, type, action, text, is_cut: isCut }) {
+  const head = h(
+    "p",
+    { class: "line" },
+    h("strong", {}, `${direction === "to-station" ? "→" : "←"} ${action ?? ""}`),
+    type !== "call" && tag(t(`messages.${type}`), type === "result" ? "" : "bad"),
+    caption(`${t(`messages.${direction}`)} · ${day(atMs)} ${clockExact(atMs)}`),
+  );
+  const whole = h("code", {}, isCut ? `${text} …` : text);
+  const beginning = h("code", {}, `${text.slice(0, CHARS_SHOWN / 2)} …`);
+  return h("li", {}, head, text.length <= CHARS_SHOWN ? whole : disclosure(beginning, whole));
 }

@@ -6,11 +6,12 @@ import { compareTexts } from "../../core/format.js";
 
 const COMMAND_MS = 70_000; // nodes give a station 30 s to respond, and as long for a call before
 export const CARD_TAG = /^[ -~]{1,36}$/; // of a trimmed text
+export const POLL_MS = 5_000;
 const CARDS_MOST = 1_000;
 const DONE = ["Accepted", "Scheduled", "Unlocked"];
 
 /** Return the API's path of a station, or of a part of it. */
-export const stationPath = ({ id, node }, more = "", values = {}) =>
+export const stationPath = ({ id, node = null }, more = "", values = {}) =>
   `/v1/stations/${encodeURIComponent(id)}${more}${query({ node, ...values })}`;
 /** Options of a request that waits for a station. */
 export const patient = { timeoutMs: COMMAND_MS, headers: { "Recarga-Timeout-Ms": String(COMMAND_MS) } };

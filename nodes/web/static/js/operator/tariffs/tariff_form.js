@@ -102,6 +102,7 @@ function usePreview(form, zone) {
   const inputs = JSON.stringify(form.values);
   const [shown, setShown] = useState({ inputs: null, content: null });
   const wanted = useRef(null);
+  const stop = () => (wanted.current = null);
 
   async function readContent() {
     const body = definitionOf(form.check(), form);
@@ -123,9 +124,12 @@ function usePreview(form, zone) {
   useLayoutEffect(() => {
     wanted.current = inputs;
     const timer = setTimeout(show, DEBOUNCE_MS);
-    return () => clearTimeout(timer);
+    return () => {
+      clearTimeout(timer);
+      stop();
+    };
   }, [inputs]);
-  return { content: shown.content, isOutdated: shown.inputs !== inputs, stop: () => (wanted.current = null) };
+  return { content: shown.content, isOutdated: shown.inputs !== inputs, stop };
 }
 
 const jsonField = (form) =>

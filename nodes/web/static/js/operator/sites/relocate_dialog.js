@@ -1,0 +1,88 @@
+// The dialog in which an operator moves a reservation to another point.
+
+import { get } from "../../core/api.js";
+import { bookedLine } from "../../core/estimate.js";
+import { compareTexts } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { mayManage } from "../../core/identity.js";
+import { isOutdated, pathOf } from "../../core/if_unchanged.js";
+import { companyOf, nameOfPoint, points } from "../../core/point_store.js";
+import { cancellationOf } from "../../core/request_kinds.js";
+import { confirm } from "../../core/ui/dialog.js";
+import { askAgain, OUTDATED } from "../../core/ui/present_booking.js";
+import { announce, askToSend, bookingOf, describe, pointField, restOf, takeBack } from "./booking_requests.js";
+
+const HOUR_MS = 3_600_000;
+const CONTRACT_ID = /^C[A-Z2-7]{19}@/; // a partner's driver
+
+/** Return the points to which a reservation can go: those of its site, or else its company's with the same connector. */
+export function otherPoints(reservation) {
+  const own = points.get(reservation.point_id);
+  const mustStay = reservation.trip_id || CONTRACT_ID.test(reservation.driver_id);
+  if (own === undefined || mustStay) return [];
+  const isOfCompany = ({ node }) => mayManage(node) && companyOf(node) === companyOf(own.node);
+  const fits = (point) =>
+    own.site_id ? point.site_id === own.site_id : isOfCompany(point) && point.connector === own.connector;
+  const others = points.all().filter((point) => point.id !== own.id && fits(point));
+  const isElsewhere = (point) => Number(point.node !== own.node);
+  return others.sort((a, b) => isElsewhere(a) - isElsewhere(b) || compareTexts(a.name, b.name));
+}
+
+/** Show the dialog. A question that is asked again has a `note` on the change, and begins with the point `formerId`. */
+export async function relocateReservation(reservation, day, note = null, formerId = null) {
+  const offered = otherPoints(reservation);
+  const field = { ...pointField(offered), value: offered.find(({ id }) => id === formerId)?.id, disabled: false };
+  const own = points.get(reservation.point_id);
+  let target = null;
+  let booking = null; // the new reservation at another node, until the old one is cancelled
+
+  async function move(body, dialog) {
+    target = points.get(body.point_id);
+    if (booking === null && !(await acceptsPrice(reservation, target))) return null;
+    const relocatesAnywhere = Boolean(reservation.version); // nodes before 0.16 relocate only within a site
+    if (target.node !== own.node || !(own.site_id || relocatesAnywhere)) return rebook(dialog);
+    const path = `${pathOf(reservation)}/relocate`;
+    const ended = await dialog.send({ kind: "relocate", method: "POST", path, body, before: reservation });
+    return ended === null || ended === OUTDATED ? ended : announce({ ...reservation, point_id: target.id }, day);
+  }
+
+  /** Book first and cancel then, so that a failure never leaves the driver with nothing. A refusal undoes the booking. */
+  async function rebook({ form, request, send }) {
+    const pressedMs = Date.now();
+    const { driver_id, start_ms, end_ms, departure_ms, wanted_wh } = reservation;
+    const wish = { point_id: target.id, driver_id, ...restOf({ start_ms, end_ms }), departure_ms, wanted_wh };
+    booking ??= await send(bookingOf(wish));
+    if (booking === null) return null;
+    const { state, problem } = await request.send({ ...cancellationOf(reservation, true), pressedMs });
+    if (state === "done") return announce(booking, day);
+    if (state === "refused" && (await takeBack(booking, pressedMs))) booking = null;
+    if (booking === null && isOutdated(problem)) return OUTDATED;
+    field.disabled = booking !== null;
+    return form.fail(booking ? t("site_day.has_both", { name: driver_id, point: nameOfPoint(booking.point_id) }) : "");
+  }
+
+  const hint = note ?? describe(reservation, day);
+  const result = await askToSend(t("site_day.relocate"), hint, { point_id: field }, t("site_day.relocate_yes"), move);
+  if (result === OUTDATED)
+    await askAgain(reservation, (present, why) => relocateReservation(present, day, why, target.id));
+}
+
+/** Resolve to whether a reservation may move to a point: its driver pays no more there, or the operator agrees. */
+async function acceptsPrice(reservation, target) {
+  const { start_ms: startMs, end_ms: endMs } = restOf(reservation);
+  const powerW = Math.min(target.max_power_w, points.get(reservation.point_id).max_power_w);
+  const charge = {
+    driver_id: reservation.driver_id,
+    start_ms: startMs,
+    duration_s: Math.ceil((endMs - startMs) / 1000),
+    energy_wh: reservation.wanted_wh ?? Math.floor((powerW * (endMs - startMs)) / HOUR_MS), // the same at both points
+  };
+  const [here, there] = await Promise.all(
+    [reservation.point_id, target.id].map((id) => get(`/v1/points/${id}/quote`, charge)),
+  );
+  const isDearer = there.cost_minor > here.cost_minor || there.price_per_kwh_minor > reservation.price_per_kwh_minor;
+  if (!isDearer && there.currency === reservation.currency) return true;
+  const [price, before] = await Promise.all([there, reservation].map(bookedLine));
+  const question = t("site_day.dearer", { point: target.name, name: reservation.driver_id, price, before });
+  return confirm(question, t("place.dearer_yes"));
+}
