@@ -76,8 +76,8 @@ function ClosingButton({ result, children, ...props }) {
 }
 
 /**
- * Show a question or statement with buttons. `content` stands between them: an element, or a component if it has to
- * follow the store.
+ * Show a question or statement with buttons. `content` stands between them: an element, which stays as it is, or a
+ * function that returns one, which follows the store.
  */
 export function choose(question, buttons, content = null) {
   const shownContent = () => (typeof content === "function" ? h(content) : content);

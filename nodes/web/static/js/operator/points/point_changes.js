@@ -20,7 +20,7 @@ export const switchService = (point) => (isOut(point) ? putBack(point) : takeOut
 /** Begin a point's maintenance, once the operator has seen whose reservations that affects. */
 async function takeOut(point) {
   const question = t("operator.out_ask", { name: point.name });
-  if (await confirm(question, t("operator.out_yes"), t("operator.out_no"), h(ReservationList, { point })))
+  if (await confirm(question, t("operator.out_yes"), t("operator.out_no"), () => h(ReservationList, { point })))
     changePoint(point, { maintenance: true });
 }
 
@@ -36,7 +36,7 @@ async function putBack(point) {
 
 /** Retire a point, once the operator has seen what that affects. */
 export async function retire(point) {
-  const content = stack(
+  const content = () => stack(
     point.session_id !== null && warningNote(h("p", {}, t("points.retire_charging"))),
     h("p", {}, t("points.retire_reservations")),
     h(ReservationList, { point }),

@@ -46,7 +46,7 @@ function serviceControls(point) {
     "aria-checked": !isOut(point),
     ...named("operator.service_of"),
   };
-  const showAhead = () => inform(t("ahead.title", { name: point.name }), h(ReservationList, { point }));
+  const showAhead = () => inform(t("ahead.title", { name: point.name }), () => h(ReservationList, { point }));
   return h(
     "div",
     { class: "service" },

@@ -50,7 +50,7 @@ export function StationFindings({ stationId, siteIds }) {
 /** Check a site's stations, and show the findings as they come. */
 export function checkSite(site) {
   const begun = call("POST", pathOf(site.id));
-  return inform(`${t("check.title")}: ${site.name}`, h(CheckProgress, { siteId: site.id, begun }));
+  return inform(`${t("check.title")}: ${site.name}`, () => h(CheckProgress, { siteId: site.id, begun }));
 }
 
 function CheckProgress({ siteId, begun }) {
