@@ -129,7 +129,8 @@ class WatchedRun:
                 sent += len(frames)
                 yield ServerSentEvent(event="frames", id=str(sent), raw_data=f"[{','.join(frames)}]")
             if self._has_last_frame and sent >= len(self._frames):
-                yield ServerSentEvent(event="end", data={"path": str(self.folder.report_html), "verdict": self.verdict})
+                files = {"path": str(self.folder.report_html), "tables": str(self.folder.tables)}
+                yield ServerSentEvent(event="end", data=files | {"verdict": self.verdict})
                 await asyncio.sleep(_FETCH_S)
                 return
             yield ServerSentEvent(event="progress", data=self.status())

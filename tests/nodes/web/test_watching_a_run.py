@@ -103,6 +103,9 @@ def test_faults_by_hand_are_answered_reported_and_played_again(page, tmp_path):
     tab = opened.value
     tab.wait_for_load_state()
     tab.reload()
+    assert tab.locator("a[href]:not([href^='#'])").count() == 0, "the copy has no folder"
+    assert "promises.csv" in tab.text_content("body")
+    assert str(tmp_path / "live/tables") in page.inner_text(".watch-status")
     reasons = words_of(tab.locator("aside.verdict .why").first)
     assert words_of(page.locator(".verdict")) == f"FAIL: {reasons}"
     assert said.out.splitlines()[-1] == f"FAIL: contention: {reasons}"

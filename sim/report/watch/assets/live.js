@@ -75,16 +75,24 @@ function showVerdict([word, reasons]) {
   document.getElementById("watch").before(box);
 }
 
+/** Return a copy of the report that names the neighbouring files without linking to them, as a copy has no folder. */
+function copyOf(html) {
+  const copy = new DOMParser().parseFromString(html, "text/html");
+  for (const link of copy.querySelectorAll("a[href]:not([href^='#'])")) link.replaceWith(...link.childNodes);
+  return new Blob(["<!doctype html>", copy.documentElement.outerHTML], { type: "text/html" });
+}
+
 /** Show the verdict, fetch the report while the server still runs, and offer the copy. */
-async function offerReport({ path, verdict }) {
+async function offerReport({ path, tables, verdict }) {
   if (verdict) showVerdict(verdict);
   for (const control of [faults, end, reply]) control.remove();
   const response = await fetch("report.html");
-  const report = await response.blob();
+  const report = copyOf(await response.text());
   source.close();
   // The copy's address is valid only while this page is open, so the report gets a tab of its own.
   const link = h("a", { href: URL.createObjectURL(report), target: "_blank" }, h("strong", {}, "Open the report"));
-  if (response.ok) setChildren(status, "The run has ended. ", link, `, which is saved as ${path}.`);
+  const where = `, which is saved as ${path}. Its tables are in ${tables}.`;
+  if (response.ok) setChildren(status, "The run has ended. ", link, where);
   else setText(status, "The run has ended without a report. The terminal says why.");
 }
 
