@@ -10,6 +10,7 @@ from nodes.clients.company import visit_company
 from nodes.clients.errors import (
     ClientError,
     InvalidResponse,
+    MissingNode,
     NotFound,
     Problem,
     Refused,
@@ -457,7 +458,13 @@ class Network:
 
 def _missing_in(page: Any) -> dict[str, ClientError]:
     missing = read_items(UnavailableNode, {"items": page.get("missing", []) if isinstance(page, dict) else []})
-    return {missing_node.node: Unreachable(f"{missing_node.node}: {missing_node.detail}") for missing_node in missing}
+    return {entry.node: _error_of(entry) for entry in missing}
+
+
+def _error_of(missing: UnavailableNode) -> ClientError:
+    if missing.refusal:
+        return MissingNode(missing.node, "no_response", refusal=missing.refusal)
+    return Unreachable(f"{missing.node}: {missing.detail}")
 
 
 def read_items[T: ApiObject](kind: type[T], page: Any) -> list[T]:

@@ -80,13 +80,13 @@ async def visit_company[R](
 
     async def outcome_at(node: KnownNode) -> R | ClientError:
         if node.state in _ABSENT:
-            return MissingNode(node.id, _ABSENT[node.state])
+            return MissingNode(node.id, _ABSENT[node.state], refusal=node.reason_values.refusal)
         try:
             return await ask(node.id)
         except MissingNode as error:
             return error
         except (TemporaryFailure, Unreachable) as error:
-            return MissingNode(node.id, "no_response", error.outcome)
+            return MissingNode(node.id, "no_response", error.outcome, error.refusal)
         except ClientError as error:
             if isinstance(error, NotAllowed) and error.kind not in _ABOUT_THE_REQUEST:
                 denials.append(error)

@@ -39,6 +39,8 @@ class ClientError(RecargaError):
 
     outcome: str = OUTCOME_NONE
     key: str | None = None
+    refusal: str | None = None
+    """Why a node refuses the answering node, in English, if that is the cause."""
 
 
 class BadInput(ClientError):
@@ -67,8 +69,10 @@ class Unreachable(ClientError):
 class MissingNode(Unreachable):
     """One of the company's nodes gave no decision. ``reason``: down, shut_down, no_response or token_refused."""
 
-    def __init__(self, node: str, reason: str, outcome: str = OUTCOME_NONE) -> None:
-        super().__init__(TEXTS[f"missing.{reason}"][0].format(node=node), outcome=outcome)
+    def __init__(self, node: str, reason: str, outcome: str = OUTCOME_NONE, refusal: str | None = None) -> None:
+        message = f"{node} cannot be reached: {refusal}" if refusal else TEXTS[f"missing.{reason}"][0].format(node=node)
+        super().__init__(message, outcome=outcome)
+        self.refusal = refusal
         self.node = node
         self.reason = reason
 
@@ -88,6 +92,7 @@ class Problem(ClientError):
         self.status = status
         self.body = body
         self.retry_after_s = retry_after_s
+        self.refusal = body.get("refusal")
         self.kind = str(body.get("type", "")).removeprefix(PROBLEM_PREFIX)
         self.outcome = str(body.get("outcome", OUTCOME_UNKNOWN if status >= 500 else OUTCOME_NONE))
         super().__init__(str(body.get("detail") or body.get("title") or f"status {status}"))

@@ -123,7 +123,7 @@ class Localizer:
         return self("reservation.RESERVED") if status == "RESERVED" else self.status(status)
 
     def reason(self, node: KnownNode) -> str:
-        """Return the translated reason for a node's state. An unknown reason from a newer node stays in English.
+        """Return the translated reason for a node's state. A refusal, and a newer node's reason, stay in English.
 
         For the answering node, a problem with the broker replaces the usual reason, which only says that the client is
         connected to this node.
@@ -133,13 +133,15 @@ class Localizer:
             key = f"broker.{broker.refused or 'away'}"
             return plain(broker.detail) if find_text(key) is None else self(key, detail=plain(broker.detail))
         key = f"reason.{node.reason_code}"
-        if find_text(key) is None:
+        if find_text(key) is None or node.reason_values.refusal:
             return plain(node.reason)
         values = {name: "?" if value is None else plain(value) for name, value in node.reason_values}
         return self(key, **values, detail=plain(node.reason))
 
     def explain(self, error: ClientError, now_ms: int) -> str:
-        """Return an error as a sentence. A problem type without a translation keeps the node's English text."""
+        """Return an error as a sentence. A refusal between nodes, and an unknown problem type, stay in English."""
+        if error.refusal:
+            return plain(error)
         if isinstance(error, BadInput) and find_text(error.text) is not None:
             return self(error.text, **{name: self._typed(value) for name, value in error.values.items()})
         if isinstance(error, MissingNode):

@@ -169,12 +169,21 @@ class ChangedPointAnswer(PointAnswer):
     )
 
 
+Refusal = Annotated[
+    str | None,
+    Field(
+        description="why the process at the node's address refuses requests, such as another `--cluster`; in English"
+    ),
+]
+
+
 class MissingAnswer(ResponseModel):
     """A node that did not respond, and the problem."""
 
     node: NodeId
     type: str = Field(examples=["urn:recarga:problem:owner-unreachable"])
     detail: str
+    refusal: Refusal = None
 
 
 class HeldPageAnswer(ResponseModel):
@@ -321,6 +330,7 @@ class ProblemAnswer(ResponseModel):
     witness: PointVersion | None = None
     errors: list[FieldError] | None = None
     retry_after_s: int | None = None
+    refusal: Refusal = None
 
 
 class HealthAnswer(ResponseModel):
@@ -348,6 +358,7 @@ class ReasonValues(ResponseModel):
     by: NodeId | None = Field(description="the node that reported the state")
     probes: int | None = Field(description="number of failed pings")
     indirect: int | None = Field(description="number of failed pings by other nodes on the responding node's behalf")
+    refusal: Refusal = None
 
 
 class BrokerAnswer(ResponseModel):

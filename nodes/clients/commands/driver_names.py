@@ -56,5 +56,6 @@ async def find_drivers(context: CommandContext, **query: str | None) -> tuple[li
     errors: dict[str, ClientError] = {}
     async for page in context.network.pages("/v1/drivers", **query):
         drivers += map(Driver.read, page["items"])
-        errors |= {missing["node"]: MissingNode(missing["node"], "no_response") for missing in page["missing"]}
+        for missing in page["missing"]:
+            errors[missing["node"]] = MissingNode(missing["node"], "no_response", refusal=missing.get("refusal"))
     return drivers, list(errors.values())

@@ -17,7 +17,7 @@ class ReasonCode(StrEnum):
     FAREWELL = "FAREWELL"
     """The node sent a farewell."""
     UNANSWERED = "UNANSWERED"
-    """The node did not respond, and other nodes couldn't reach the node either."""
+    """The node did not respond to a ping, or refused it, and other nodes couldn't reach the node either."""
     UNREACHED = "UNREACHED"
     """Other nodes couldn't reach the node."""
     BROKER_LOST = "BROKER_LOST"
@@ -41,6 +41,8 @@ class Reason:
     """Number of failed pings by other nodes on this node's behalf."""
     detail: str = ""
     """Details for an operator."""
+    refusal: str | None = None
+    """Why the process at the node's address refused the last ping."""
 
     def __str__(self) -> str:
         match self.code:
@@ -56,7 +58,7 @@ class Reason:
                 return "it has shut down"
             case ReasonCode.UNANSWERED:
                 probes = "a probe" if self.probes == 1 else f"{self.probes} probes"
-                return f"no answer to {probes}, {self.indirect} indirect"
+                return self.refusal or f"no answer to {probes}, {self.indirect} indirect"
             case ReasonCode.UNREACHED:
                 return "other nodes cannot reach it"
             case ReasonCode.BROKER_LOST:
@@ -68,5 +70,5 @@ class Reason:
 
     def json(self) -> dict[str, str | dict[str, str | int | None]]:
         """Return the members of the API's JSON."""
-        values = {"by": self.by, "probes": self.probes, "indirect": self.indirect}
+        values = {"by": self.by, "probes": self.probes, "indirect": self.indirect, "refusal": self.refusal}
         return {"reason": str(self), "reason_code": self.code, "reason_values": values}

@@ -33,7 +33,7 @@ from nodes.features.cells.results import HELD_SEARCH, ROUNDING_M, HeldSearch, Re
 from nodes.ports import Clock
 from nodes.requests.actions import ReadPoint, SearchHeld
 from nodes.requests.request import Ask, Request
-from nodes.responses.problems import AREA_MISSING, error_response, problem
+from nodes.responses.problems import AREA_MISSING, error_response, missing_entry, problem
 from nodes.responses.response import Response, Timing
 from nodes.store.journal import Journal
 
@@ -341,5 +341,4 @@ def _missing_of(sources: Sequence[_Source]) -> list[Json]:
 
 
 def _missing(node_id: str, area: object, response: Response) -> Json:
-    body = response.json()
-    return {"node": node_id, "area": area, "type": body.get("type"), "detail": str(body.get("detail", ""))}
+    return missing_entry(node_id, response) | {"area": area}

@@ -72,7 +72,7 @@ async def test_a_node_that_has_left_can_be_removed_and_comes_back(network: Runni
     await until(lambda: sees(two, server3="LEFT"))
     left = (await listed(one))["server3"]
     assert (left["reason"], left["reason_code"]) == ("it has shut down", "FAREWELL")
-    assert left["reason_values"] == {"by": None, "probes": None, "indirect": None}
+    assert left["reason_values"] == {"by": None, "probes": None, "indirect": None, "refusal": None}
     assert (await listed(one))["server1"]["reason_code"] == "SELF"
     removed = await two.send("DELETE", "/v1/nodes/server3")
     assert (removed.status, removed.body["state"], removed.body["cleared"]) == (200, "REMOVED", False)

@@ -11,7 +11,7 @@ import pytest
 from websockets.sync.client import connect
 
 from nodes.clients.api import Network
-from nodes.clients.objects import Station
+from nodes.clients.objects import ReasonValues, Station
 from nodes.clients.station_api import CommandResult, Stations, restart_call, start_call, unlock_call
 from nodes.requests.principal import Role
 from tests.nodes.charging_station import call, charge_without_a_point, charging_station
@@ -252,7 +252,7 @@ def test_a_station_that_says_nothing_leaves_the_outcome_unknown() -> None:
 
 def test_a_node_that_has_crashed_is_named() -> None:
     """Otherwise its stations would be missing, and a card that was blocked could still charge there."""
-    node = SimpleNamespace(id="server2", state="DEAD", is_other_company=False)
+    node = SimpleNamespace(id="server2", state="DEAD", is_other_company=False, reason_values=ReasonValues())
     network = Network(SimpleNamespace(has_token=False))
     network.nodes = AsyncMock(return_value=[node])
     found = asyncio.run(Stations(network).list())

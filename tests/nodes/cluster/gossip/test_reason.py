@@ -18,7 +18,12 @@ def test_a_reason_has_a_code_values_and_a_text(reason: Reason, text: str) -> Non
     """Clients translate code and values; logs have the text."""
     members = reason.json()
     assert (members["reason"], members["reason_code"]) == (text, reason.code)
-    assert members["reason_values"] == {"by": reason.by, "probes": reason.probes, "indirect": reason.indirect}
+    assert members["reason_values"] == {
+        "by": reason.by,
+        "probes": reason.probes,
+        "indirect": reason.indirect,
+        "refusal": None,
+    }
 
 
 def test_every_code_has_a_text_of_its_own() -> None:

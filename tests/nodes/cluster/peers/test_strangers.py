@@ -24,3 +24,4 @@ async def test_only_the_named_node_of_the_named_cluster_executes_a_request(tmp_p
         cards = (await ok(client, "GET", "/v1/cards"))["items"]
     assert (status, len(cards)) == ((200, 1) if is_meant else (None, 0))
     assert (f"'{cluster}/{node_id}' is refused" in caplog.text) != is_meant
+    assert (f"{node_id} at {client.node.url} can't be reached: another node" in caplog.text) != is_meant
