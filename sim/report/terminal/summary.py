@@ -157,18 +157,15 @@ def _site_blocks(report: Report, details: bool) -> list[Block]:
 
 
 def _promise_block(report: Report, details: bool) -> Block:
-    """Return the promises in one line; with the details, or if a promise was broken, as a table."""
+    """Return a line of kept promises and a line of untested promises; with the details, or if a promise was broken, as a table."""
     promises = _promises(report.promises, report.run.mode)
     if not report.run.has_nodes or not promises.rows:
         return []
     if details or broken_promises(report):
         return table_lines(promises)
-    parts = (
-        f"{words}: {names}."
-        for words, verdict in (("Promises kept", PASS), ("Not tested", NOT_TESTED))
-        if (names := listed(row[0] for row in promises.rows if row[2] == verdict))
-    )
-    return styled([" ".join(parts)])
+    kept = listed(name for name, _, verdict, _ in promises.rows if verdict == PASS)
+    untested = listed(f"{name} “{title}”" for name, title, verdict, _ in promises.rows if verdict == NOT_TESTED)
+    return styled(f"{words}: {names}." for words, names in (("Promises kept", kept), ("Not tested", untested)) if names)
 
 
 def print_promises(promises: Mapping[str, Promise], console: Console | None = None) -> None:

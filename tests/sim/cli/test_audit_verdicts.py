@@ -21,7 +21,9 @@ _LONE = {
 def test_a_promise_that_nothing_tested_is_no_pass(tmp_path, has_report):
     (tmp_path / "lone.yaml").write_text(yaml.safe_dump(_LONE))
     folder = tmp_path / "run"
-    assert recarga("run", tmp_path / "lone.yaml", "--out", folder).code == 0
+    said = recarga("run", tmp_path / "lone.yaml", "--out", folder)
+    assert said.code == 0
+    assert "\nNot tested: P1 “No double booking”, " in said.out
     reported = json.loads((folder / "report.json").read_text())["promises"]
     if not has_report:
         (folder / "report.json").unlink()
