@@ -18,7 +18,7 @@ getRoaming getStatement changeContact getContact whoAmI signIn signOut openInvit
 ALWAYS_REFUSED = {"getEntry", "leaveLine", "openInvitation"}
 """Nobody waits, and no example can know an invitation's secret."""
 _NEEDS = "**The example needs**"
-_ONLY_AN_ID = re.compile(r"needs\*\* the `id` of one of your")
+_ONLY_AN_ID = re.compile(r"needs\*\* the `id` of an existing")
 
 
 def operations_in(document):

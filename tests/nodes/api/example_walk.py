@@ -52,4 +52,5 @@ async def walk_operators_page(url: str) -> dict[str, int]:
             status, _ = await page.execute(name, path_values)
             if status >= 300:
                 refused[name] = status
+                assert "**The example needs**" in page.operations[name][2]["description"], name
     return refused

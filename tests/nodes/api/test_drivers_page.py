@@ -20,7 +20,7 @@ from tests.nodes.api.example_walk import REFUSED_TO_OPERATORS, walk_operators_pa
 from tests.nodes.auth.ring import Ring
 from tests.nodes.running import running_node
 from tests.sim.cli.commands import command, free_ports
-from tests.support.drivers_page import ALWAYS_REFUSED, Page, create_point, example_body, walk
+from tests.support.drivers_page import ALWAYS_REFUSED, Page, create_point, example_body, operations_in, walk
 
 pytestmark = pytest.mark.slow
 
@@ -92,6 +92,13 @@ async def test_every_example_works_at_each_node_of_recarga_up(tmp_path):
         for url in (f"http://127.0.0.1:{port + number}" for number in range(3)):
             assert await walk_operators_page(url) == REFUSED_TO_OPERATORS, url
             assert await walk(url) - {"meter"} == ALWAYS_REFUSED, url
+
+
+@pytest.mark.parametrize("name", ["assignUnassigned", "dismissUnassigned"])
+async def test_an_example_about_an_unassigned_report_says_what_it_needs(client, name):
+    """It names no real station, because it would bill or dismiss a real report."""
+    document = (await client.get("/docs/operators.json")).body
+    assert operations_in(document)[name][2]["description"].startswith("**The example needs** the `id` of a station")
 
 
 async def test_the_examples_prefer_a_point_with_a_time_zone_and_change_no_real_tariff(client):
