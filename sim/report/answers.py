@@ -19,7 +19,7 @@ from sim.report.challenges import untested_sentence
 from sim.report.crowds import OVERLOAD_KEYS
 from sim.report.findings import LIMITS_NAMED_MAX, VERDICTS
 from sim.report.model import Report
-from sim.report.verdict import NOT_REACHED, NOT_TESTED, PROMISES, Promise, failed_words, kept_sentence, why_failed
+from sim.report.verdict import NOT_REACHED, NOT_TESTED, PROMISES, Promise, failed_words, why_failed
 from sim.report.wording import (
     count,
     duration,
@@ -396,16 +396,8 @@ def failures_of(report: Report) -> dict[str, str]:
 
 
 def explanation_words(report: Report) -> str:
-    """Return the verdict's explanation for the page and for sweeps.
-
-    Unlike the explanation in ``report.json``, this text claims no untested promise as kept.
-    """
-    passed = [name for name, promise in report.promises.items() if promise.verdict == PASS]
-    claim = kept_sentence(passed)
-    if not claim:
-        return report.explanation
-    tested = f"{kept_sentence(_kept_promises(report))} {untested_sentence(report)}".strip()
-    return report.explanation.replace(claim, tested)
+    """Return the verdict's explanation for the page."""
+    return report.explanation
 
 
 def _kept_words(name: str, promise: Promise) -> str:

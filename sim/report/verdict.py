@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 import orjson
-from pydantic import BaseModel, ConfigDict
+from pydantic import BaseModel, ConfigDict, computed_field
 
 from sim.measure.columns import Tally
 from sim.measure.drivers.vehicle_outcomes import Service
@@ -239,9 +239,10 @@ class Promise(BaseModel):
         """Whether no event of the run put the promise to the test."""
         return self.challenge is not None and not self.challenge.count
 
+    @computed_field  # type: ignore[prop-decorator]
     @property
     def shown_verdict(self) -> str:
-        """The verdict as people see it: a promise that has passed without any challenge is ``not tested``."""
+        """The verdict in all files of a run: a promise that has passed without any challenge is ``not tested``."""
         return NOT_TESTED if self.verdict == PASS and self.is_untested else self.verdict
 
     @property
@@ -293,22 +294,25 @@ def model_summary(service: Service, ignored: Sequence[str]) -> str:
 
 def nodes_summary(
     promises: Mapping[str, Promise],
+    untested: str,
     reserve: Tally,
     points: int,
     trips: Tally,
     limits: Sequence[LimitVerdict],
     service: Service | None,
 ) -> str:
-    """Return the promises that were kept, and the number of limits that held. ``reserve`` and ``trips`` are the
-    requests' counts. ``service`` is named if nobody reserved.
+    """Return the promises that were kept, and the number of limits that held. ``untested`` is the sentence about the
+    untested promises. ``reserve`` and ``trips`` are the requests' counts. ``service`` is named if nobody reserved.
     """
-    kept = [name for name, promise in promises.items() if promise.verdict == PASS]
+    passed = [name for name, promise in promises.items() if promise.verdict == PASS]
+    kept = [name for name in passed if promises[name].shown_verdict == PASS]
     sentences = []
     if service is not None and service.vehicles and not reserve.offered and not trips.offered:
         sentences += served_sentences(service)
     sentences += [
-        _not_twice(kept, reserve, trips, points),
+        _not_twice(passed, reserve, trips, points),
         kept_sentence(kept),
+        untested,
         held_sentence(limits),
         *_untested(limits),
     ]

@@ -12,7 +12,7 @@ from sim.measure.load_samples import load_hash
 from sim.measure.observations import Observations, observe
 from sim.measure.run_metadata import MODEL, VIRTUAL
 from sim.records.history import select_history
-from sim.report.answers import explanation_words, failures_of
+from sim.report.answers import failures_of
 from sim.report.build import report_of
 from sim.report.model import Report
 from sim.report.run_files import read_run_files
@@ -188,7 +188,7 @@ def _run_side(folder: Path) -> Side:
     run = RunRow(
         seed=begin.seed,
         verdict=report.verdict,
-        explanation=explanation_words(report),
+        explanation=report.explanation,
         trace_hash=None,
         from_s=0.0,
         settled=True,

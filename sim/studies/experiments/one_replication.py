@@ -11,7 +11,7 @@ from sim.errors import ExperimentError, LaboratoryError, OwnCodeError
 from sim.measure.observations import observe
 from sim.measure.recording import SharedReading
 from sim.records.history import select_history
-from sim.report.answers import explanation_words, failures_of
+from sim.report.answers import failures_of
 from sim.report.build import report_of
 from sim.report.findings import Finding
 from sim.report.html import render
@@ -71,7 +71,7 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
         "margins": limits.margins,
         "limit_figures": limits.figures,
         "verdict": report.verdict,
-        "explanation": explanation_words(report),
+        "explanation": report.explanation,
         "trace_hash": report.run.trace_hash,
         "failures": failures_of(report),
     }

@@ -8,7 +8,6 @@ from typing import Any
 
 import pytest
 
-from sim.report.answers import explanation_words
 from sim.report.build import build_report
 from sim.report.charts import script_json
 from sim.report.html import render
@@ -142,10 +141,8 @@ def test_figures_in_the_text_are_those_of_the_report(reported: Reported) -> None
     """The page and report.json are two views of one model."""
     report, _ = reported("ordinary")
     text = read_page(render(report)).text
-    assert "Not tested: " in explanation_words(report)
-    assert explanation_words(report) in text.replace("\N{NO-BREAK SPACE}", " ").replace(
-        "\N{RIGHT SINGLE QUOTATION MARK}", "'"
-    )
+    assert "Not tested: " in report.explanation
+    assert report.explanation in text.replace("\N{NO-BREAK SPACE}", " ").replace("\N{RIGHT SINGLE QUOTATION MARK}", "'")
     assert report.run.command in text
     assert report.run.scenario_hash in text
     for counts in report.operations.values():
