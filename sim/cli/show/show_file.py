@@ -57,17 +57,17 @@ _ROWS = 10
 
 
 def show_file(path: Path, changes: list[str], *, json: bool) -> None:
-    """Print a file's contents: a scenario with all defaults, charging points, recorded sessions, or a series."""
+    """Print a file's contents: a scenario with all defaults, charging points, recorded sessions, or a series.
+
+    The kind is decided first. A mistake in the file is then an error, and never leads to another kind.
+    """
+    from sim.cli.show.shown_series import show_series
     from sim.scenario.shipped import exists
 
     kind = _kind_of(path) if exists(path) else "scenario"  # the name of a shipped one, or an error
-    if kind != "scenario" and any(change.partition("=")[0] in _SERIES_KEYS for change in changes):
-        kind = "series"
     if kind == "scenario":
         _show_scenario(path, changes, json=json)
-    elif kind == "series":
-        from sim.cli.show.shown_series import show_series
-
+    elif kind == "series" or _is_series_after_all(path, changes):
         show_series(path, changes, json=json)
     else:
         _show_table(path, kind, changes, json=json)
@@ -88,69 +88,71 @@ def show_file_as(kind: str, path: Path, changes: list[str], *, json: bool) -> No
         _show_points(path, json=json)
 
 
+def _is_series_after_all(path: Path, changes: list[str]) -> bool:
+    """Whether a file that resembles points or sessions is a series, by the keys of ``--set`` or by its columns."""
+    from nodes.features.points_files.source import has_places
+    from sim.city.recordings.session_columns import has_sessions
+    from sim.cli.show.shown_series import reads_as_series
+    from sim.scenario.schema import ReplayColumns
+
+    keys = [change.partition("=")[0] for change in changes]
+    if any(key in _SERIES_KEYS for key in keys):
+        return True
+    if keys:  # such as time_zone; the keys of sessions begin with "fleet."
+        return not keys[0].startswith("fleet.") and reads_as_series(path)
+    table = _table_in(path)
+    if table is not None and (has_places(table) or _has_equipment(table) or has_sessions(table, ReplayColumns())):
+        return False
+    return reads_as_series(path)
+
+
 def _show_table(path: Path, kind: _Kind, changes: list[str], *, json: bool) -> None:
-    """Print points or recorded sessions. A file that has neither is shown as a series if a site can read it."""
+    """Print points or recorded sessions. If the kind may have been guessed wrongly, the error says how to go on."""
     from nodes.util.documents import DocumentError
-    from sim.cli.show.shown_series import reads_as_series, show_series
+    from sim.city.recordings.timetable import has_duties
     from sim.cli.show.shown_sessions import show_sessions
 
-    if changes and not changes[0].startswith("fleet.") and reads_as_series(path):
-        show_series(path, changes, json=json)
-        return
     try:
         if kind == "points" and not changes:
             _show_points(path, json=json)
         else:
             show_sessions(path, changes, json=json)
     except DocumentError as error:
-        if _is_timetable(path):
+        table = _table_in(path)
+        if table is not None and has_duties(table):
             raise BadOption(f"{path}: {_TIMETABLE_ADVICE}\n{error}") from None
-        if not _has_places(path) and reads_as_series(path):
-            show_series(path, changes, json=json)
-            return
         first, *others = error.problems
-        if changes or not _lacks_columns(path, kind, first):
+        if changes or table is None or not _lacks_columns(table, kind, first):
             raise
         raise DocumentError([replace(first, message=f"{first.message}; {_KIND_ADVICE}"), *others]) from None
 
 
-def _lacks_columns(path: Path, kind: _Kind, problem: Problem) -> bool:
-    """Whether a table was refused for want of the columns of its guessed kind, so that the guess may be wrong."""
+def _table_in(path: Path) -> Table | None:
+    """Return the table in a file; None if the file has another shape, such as the elements of OpenStreetMap."""
     from nodes.util.documents import DocumentError
     from nodes.util.documents.table_json import read_records
+
+    try:
+        return read_records(str(path))
+    except DocumentError:
+        return None
+
+
+def _lacks_columns(table: Table, kind: _Kind, problem: Problem) -> bool:
+    """Whether a table was refused for want of the columns of its guessed kind, so that the guess may be wrong."""
     from sim.city.recordings.session_columns import has_sessions
     from sim.scenario.schema import ReplayColumns
 
-    try:
-        table = read_records(str(path))
-    except DocumentError:
-        return False
     if kind == "sessions":
         return not has_sessions(table, ReplayColumns())
     return problem == table.problem(table.header_line, None, problem.message)
 
 
-def _has_places(path: Path) -> bool:
-    """Whether a table has coordinates, so that its dates, as of installations, don't make it a series."""
-    from nodes.features.points_files.source import has_places
-    from nodes.util.documents import DocumentError
-    from nodes.util.documents.table_json import read_records
+def _has_equipment(table: Table) -> bool:
+    """Whether a table has the columns for the power and the connector of charging points."""
+    from nodes.features.points_files.columns import fields_of
 
-    try:
-        return has_places(read_records(str(path)))
-    except DocumentError:
-        return False
-
-
-def _is_timetable(path: Path) -> bool:
-    from nodes.util.documents import DocumentError
-    from nodes.util.documents.table_json import read_records
-    from sim.city.recordings.timetable import has_duties
-
-    try:
-        return has_duties(read_records(str(path)))
-    except DocumentError:
-        return False
+    return {"power", "connector"} <= fields_of(table.header)
 
 
 def _kind_of(path: Path) -> _Kind:
@@ -177,7 +179,8 @@ def _kind_of(path: Path) -> _Kind:
     is_named = "name" in keys and not keys & {"data", "start_date_time"}
     if keys & _SCENARIO_KEYS or is_named or (is_yaml and not is_json(content)):
         return "scenario"
-    return _kind_of_table(path)
+    table = _table_in(path)
+    return "points" if table is None else _kind_of_rows(table.without_broken_rows())
 
 
 def _is_series(path: Path, sheet: str | None = None) -> bool:
@@ -221,20 +224,8 @@ def _kind_of_workbook(path: Path) -> _Kind:
     return "points" if any(_kind_of_rows(table) == "points" for table in likely) else "sessions"
 
 
-def _kind_of_table(path: Path) -> _Kind:
-    from nodes.util.documents import DocumentError
-    from nodes.util.documents.table_json import read_records
-
-    try:
-        table = read_records(str(path))
-    except DocumentError:  # such as the elements of OpenStreetMap
-        return "points"
-    return _kind_of_rows(table.without_broken_rows())
-
-
 def _kind_of_rows(table: Table) -> _Kind:
     """Recognise the kind of a table by the columns. With unknown column names, times and energy indicate sessions."""
-    from nodes.features.points_files.columns import fields_of
     from nodes.features.points_files.registers import register_of
     from nodes.features.points_files.source import has_places
     from nodes.util.documents.table_json import JsonTable
@@ -248,7 +239,7 @@ def _kind_of_rows(table: Table) -> _Kind:
     if has_places(table) and not has_arrivals(table):
         return "points"
     rows = [row.cells for row in islice(table.rows(), _ROWS_COMPARED)]
-    describes_points = has_places(table) or {"power", "connector"} <= fields_of(table.header)
+    describes_points = has_places(table) or _has_equipment(table)
     times = (cell for cells in rows for cell in cells if _WITH_TIME.search(cell))
     has_times = has_arrivals(table) or not all(map(_OPENING_HOURS.match, times))
     of_energy = [at for at, name in enumerate(table.header) if _OF_ENERGY.match(name)]

@@ -202,6 +202,20 @@ def test_a_mistake_in_points_with_dates_is_named(tmp_path: Path) -> None:
     assert (said.code, "about 12" in said.err) == (2, True)
 
 
+@pytest.mark.parametrize(
+    ("header", "row"),
+    [
+        ("id,power_kw,connector,installed", "bay-{0},150,CCS2,2026-03-{1:02}"),
+        ("station,start,end,kWh", "bay-{0},2026-03-{1:02} 00:00,soon,12"),
+    ],
+)
+def test_a_table_with_the_columns_of_points_or_sessions_never_becomes_a_load(tmp_path, header, row):
+    path = tmp_path / "table.csv"
+    path.write_text("\n".join([header, *(row.format(n, 1 + n * 7 % 30) for n in range(30))]))
+    said = recarga("show", path)
+    assert (said.code, "total:" in said.out) == (2, False), said.out
+
+
 def test_json_with_rows_as_lists_gets_a_way_on(tmp_path: Path) -> None:
     path = tmp_path / "points.json"
     path.write_text(json.dumps({"columns": ["id", "lat", "lon"], "data": [["a", 1, 2]]}))
