@@ -1,9 +1,13 @@
-"""Typed client for the API's operations on points, reservations, sessions, trips and nodes."""
+"""Typed client for the API's operations on points, reservations, sessions, trips and nodes.
+
+The methods build their bodies themselves instead of using ``nodes.cluster.peers.http_encoding``. That module encodes
+commands that a node has checked and completed, whereas a client sends what the user has typed, for the node to judge.
+"""
 
 import asyncio
 import secrets
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Any
 
 from nodes.clients.company import visit_company
@@ -34,6 +38,7 @@ from nodes.clients.objects import (
 )
 from nodes.domain.amounts import only_currency
 from nodes.domain.json_object import Json
+from nodes.requests.actions import StopWish
 
 _PAGE_SIZE = 500
 _ITEMS_MAX = 10_000
@@ -67,27 +72,6 @@ class PointFilters:
     def query(self) -> dict[str, str | int | float | bool | None]:
         """Return the filters as query parameters."""
         return {name: getattr(self, name) for name in self.__slots__}
-
-
-@dataclass(frozen=True, slots=True)
-class StopRequest:
-    """A requested stop of a trip: a window on one point, on the first available of several, or near a position."""
-
-    start_ms: int
-    end_ms: int
-    points: tuple[str, ...] = ()
-    near: Json | None = None
-
-    def body(self) -> Json:
-        """Return this stop of a trip as the JSON object that the API expects."""
-        window: Json = {"start_ms": self.start_ms, "end_ms": self.end_ms}
-        if self.near is not None:
-            return window | {"near": self.near}
-        return window | ({"point_id": self.points[0]} if len(self.points) == 1 else {"any_of": list(self.points)})
-
-    def moved(self, start_ms: int, end_ms: int) -> StopRequest:
-        """Return the stop with another window."""
-        return replace(self, start_ms=start_ms, end_ms=end_ms)
 
 
 @dataclass(slots=True)
@@ -292,7 +276,7 @@ class Network:
 
     async def plan_trip(
         self,
-        stops: Sequence[StopRequest],
+        stops: Sequence[StopWish],
         driver_id: str,
         *,
         coordinator: str | None = None,

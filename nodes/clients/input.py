@@ -15,9 +15,10 @@ from nodes.domain.amounts import CURRENCY_PATTERN, minor_digits
 from nodes.domain.ids import is_point_id
 
 if TYPE_CHECKING:
-    from nodes.clients.api import Network, StopRequest
+    from nodes.clients.api import Network
     from nodes.clients.objects import Identity
     from nodes.domain.json_object import Json
+    from nodes.requests.actions import StopWish
 
 # Numbers have a point or a comma before the decimals, and no separator between thousands. Prices and powers are never
 # rounded: with too many decimals, such as in 1.500, 1500 may be meant, so they are rejected.
@@ -121,12 +122,12 @@ _MINUTE_MS = 60_000
 _NEAR = re.compile(r"near:([^:]+):([\d.,]+)km", re.ASCII)
 
 
-def parse_stops(texts: list[str], from_ms: int) -> list[StopRequest]:
+def parse_stops(texts: list[str], from_ms: int) -> list[StopWish]:
     """Parse the stops of a trip.
 
     A time of day means the next occurrence after the previous stop. Raises ``BadInput``.
     """
-    stops: list[StopRequest] = []
+    stops: list[StopWish] = []
     for text in texts:
         stop = parse_stop(text, stops[-1].end_ms if stops else from_ms)
         if stops and 0 < (overlap_ms := stops[-1].end_ms - stop.start_ms) < _MINUTE_MS:
@@ -136,13 +137,13 @@ def parse_stops(texts: list[str], from_ms: int) -> list[StopRequest]:
     return stops
 
 
-def parse_stop(text: str, from_ms: int) -> StopRequest:
+def parse_stop(text: str, from_ms: int) -> StopWish:
     """Parse a stop such as ``server1.centro-01@18:00/30m``, with times counted from ``from_ms``. Raises ``BadInput``.
 
     The place is a point's id, several ids separated by commas (the first available point is reserved), or a position
     with a radius: ``near:LAT,LON:3km``.
     """
-    from nodes.clients.api import StopRequest
+    from nodes.requests.actions import Nearby, StopWish
 
     place, at, times = text.partition("@")
     start, slash, length = times.rpartition("/")
@@ -151,19 +152,20 @@ def parse_stop(text: str, from_ms: int) -> StopRequest:
     start_ms = parse_time_ms(start, from_ms)
     end_ms = start_ms + parse_duration_ms(length)
     if place.startswith("near:"):
-        return StopRequest(start_ms, end_ms, near=_parse_near(place))
+        return StopWish(start_ms, end_ms, (), Nearby(*_parse_near(place)))
     points = tuple(place.split(","))
     if not all(map(is_point_id, points)):
         raise BadInput("bad.stop", typed=text[:100])
-    return StopRequest(start_ms, end_ms, points)
+    return StopWish(start_ms, end_ms, points)
 
 
-def _parse_near(place: str) -> Json:
+def _parse_near(place: str) -> tuple[float, float, float]:
+    """Return latitude, longitude and the radius in metres."""
     found = _NEAR.fullmatch(place)
     if found is None:
         raise BadInput("bad.near", typed=place[:60])
     lat, lon = parse_position(found[1])
-    return {"lat": lat, "lon": lon, "radius_m": float(parse_thousandths(found[2]))}
+    return lat, lon, float(parse_thousandths(found[2]))
 
 
 # The driver: --driver, else the token's subject, else the login name.

@@ -1,6 +1,7 @@
 """The kinds of request: queries about a point or a node, requests about trips, and their union with the commands."""
 
 from collections.abc import Sequence
+from dataclasses import asdict
 from enum import StrEnum
 from typing import Annotated, Any, ClassVar, Literal, TypeIs, get_args
 
@@ -216,6 +217,17 @@ class StopWish:
     end_ms: int
     points: tuple[str, ...]
     near: Nearby | None = None
+
+    def body(self) -> dict[str, Any]:
+        """Return the stop as the JSON object that the API expects."""
+        window: dict[str, Any] = {"start_ms": self.start_ms, "end_ms": self.end_ms}
+        if self.near is not None:
+            return window | {"near": asdict(self.near)}
+        return window | ({"point_id": self.points[0]} if len(self.points) == 1 else {"any_of": list(self.points)})
+
+    def moved(self, start_ms: int, end_ms: int) -> StopWish:
+        """Return the stop with another window."""
+        return StopWish(start_ms, end_ms, self.points, self.near)
 
 
 @statically_frozen

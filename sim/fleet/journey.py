@@ -159,7 +159,7 @@ class Journey:
         driver.attempts += 1
         coordinator = coordinator_of(stops) or self._rng.choice(driver.client.city.node_ids)
         request = Request(coordinator, PlanTrip(driver.id, stops), driver.new_key())
-        value = {"driver_id": driver.id, "coordinator": coordinator, "stops": [_stop_json(stop) for stop in stops]}
+        value = {"driver_id": driver.id, "coordinator": coordinator, "stops": [stop.body() for stop in stops]}
         outcome = yield from driver.send_with_retries("trip", request, value, patient=False)
         if not outcome.is_under_way:
             return outcome
@@ -277,11 +277,3 @@ class _StopResults:
         energy_wh, cost_minor = (sum(bill[name] for bill in self.bills) for name in ("energy_wh", "cost_minor"))
         sums = {"wanted_wh": self.wanted_wh, "energy_wh": energy_wh, "cost_minor": cost_minor}
         return {"stops_served": len(self.bills), "waited_s": round(self.waited_s, 1), **sums}
-
-
-def _stop_json(stop: StopWish) -> Json:
-    window: Json = {"start_ms": stop.start_ms, "end_ms": stop.end_ms}
-    if stop.near is None:
-        return window | ({"point_id": stop.points[0]} if len(stop.points) == 1 else {"any_of": list(stop.points)})
-    near = stop.near
-    return window | {"near": {"lat": near.lat, "lon": near.lon, "radius_m": near.radius_m}}

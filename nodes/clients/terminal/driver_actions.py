@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from nodes.clients.api import Network, StopRequest
+from nodes.clients.api import Network
 from nodes.clients.descriptions import outcome_text, price_of
 from nodes.clients.errors import OUTCOME_NONE, ClientError, Problem, TemporaryFailure, Unreachable
 from nodes.clients.input import driver_of
@@ -18,6 +18,7 @@ from nodes.clients.terminal.panes import TripPane
 from nodes.clients.terminal.state import STOPS_MAX, AppState
 from nodes.clients.times import local_time, next_minute_ms, now_ms
 from nodes.clients.waiting_api import Waiting, any_point_like
+from nodes.requests.actions import StopWish
 
 _DEFAULT_DURATION = "30m"
 _DEFAULT_CHARGE = "2h"
@@ -207,11 +208,11 @@ class DriverActions(Actions):
         if len(draft.stops) >= STOPS_MAX:
             return
 
-        async def make_stop(request: WindowRequest) -> StopRequest:
+        async def make_stop(request: WindowRequest) -> StopWish:
             start_ms = now_ms() if request.start_ms is None else request.start_ms
-            return StopRequest(start_ms, start_ms + request.length_ms, (point.id,))
+            return StopWish(start_ms, start_ms + request.length_ms, (point.id,))
 
-        def done(stop: StopRequest | None) -> None:
+        def done(stop: StopWish | None) -> None:
             if stop is not None:
                 self.change_draft(lambda: draft.add(stop))
                 number = draft.stops.index(stop) + 1

@@ -5,7 +5,6 @@ from textual.app import ComposeResult
 from textual.containers import Horizontal, VerticalScroll
 from textual.widgets import Input
 
-from nodes.clients.api import StopRequest
 from nodes.clients.descriptions import (
     cost_so_far,
     outcome_text,
@@ -24,6 +23,7 @@ from nodes.clients.terminal.live import LiveUpdates
 from nodes.clients.terminal.state import AppState, parse_filter
 from nodes.clients.terminal.widgets import Pane, show_text, text_widget
 from nodes.clients.times import now_ms, time_zone_name
+from nodes.requests.actions import StopWish
 
 
 class StatusBar(Horizontal):
@@ -222,7 +222,7 @@ class TripPane(Pane):
         self.table.fill(headers, rows, flexible=1)
         show_text(self, "trip-message", self._message)
 
-    def _row(self, index: int, stop: StopRequest, now_ms: int) -> Cells:
+    def _row(self, index: int, stop: StopWish, now_ms: int) -> Cells:
         draft = self._state.draft
         localizer = self._localizer
         point_id = stop.points[0]

@@ -4,9 +4,10 @@ import re
 import unicodedata
 from dataclasses import dataclass, field
 
-from nodes.clients.api import StopRequest, new_key
+from nodes.clients.api import new_key
 from nodes.clients.errors import Problem
 from nodes.clients.objects import Calendar, Entry, Identity, KnownNode, Point, Reservation, Session, Station
+from nodes.requests.actions import StopWish
 
 POINTS_MAX = 5_000
 """Maximum number of points that are read. Filters search only the points read."""
@@ -66,7 +67,7 @@ def _normalized(text: str) -> str:
 class TripDraft:
     """A trip before it is reserved: stops in order of time, and the result of the last attempt."""
 
-    stops: tuple[StopRequest, ...] = ()
+    stops: tuple[StopWish, ...] = ()
     key: str = ""
     """Idempotency key of the last attempt, while the outcome is unknown. Any change of the stops needs a new key."""
     failed: int | None = None
@@ -74,7 +75,7 @@ class TripDraft:
     offer: tuple[int, int] | None = None
     """The next free window for the failed stop."""
 
-    def add(self, stop: StopRequest) -> int:
+    def add(self, stop: StopWish) -> int:
         """Insert a stop in order of time, and return the stop's index."""
         self._set_stops(tuple(sorted((*self.stops, stop), key=lambda planned_stop: planned_stop.start_ms)))
         return self.stops.index(stop)
@@ -113,7 +114,7 @@ class TripDraft:
         self._set_stops(tuple(stops))
         return True
 
-    def _set_stops(self, stops: tuple[StopRequest, ...]) -> None:
+    def _set_stops(self, stops: tuple[StopWish, ...]) -> None:
         self.stops = stops
         self.key = ""
         self.failed = None

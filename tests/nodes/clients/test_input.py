@@ -96,7 +96,7 @@ def test_a_stop_has_a_place_a_time_and_a_duration() -> None:
     )
     assert parse_stop("server1.a,server2.b@now/1h", NOON).body()["any_of"] == ["server1.a", "server2.b"]
     near = parse_stop("near:-8.06,-34.87:2.5km@+1h/1h", NOON).body()["near"]
-    assert near == {"lat": -8.06, "lon": -34.87, "radius_m": 2500.0}
+    assert near == {"lat": -8.06, "lon": -34.87, "radius_m": 2500.0, "min_power_w": 1}
 
 
 def test_times_of_later_stops_follow_the_previous_stop() -> None:

@@ -2,9 +2,9 @@
 
 import pytest
 
-from nodes.clients.api import StopRequest
 from nodes.clients.errors import Refused
 from nodes.clients.terminal.state import TripDraft, parse_filter
+from nodes.requests.actions import StopWish
 from tests.nodes.clients.terminal.examples import point
 
 
@@ -48,8 +48,8 @@ def test_the_free_filter_can_be_typed_or_toggled() -> None:
 HOUR = 3_600_000
 
 
-def stop(hour: int, name: str = "a", hours: int = 1) -> StopRequest:
-    return StopRequest(hour * HOUR, (hour + hours) * HOUR, (f"server1.{name}",))
+def stop(hour: int, name: str = "a", hours: int = 1) -> StopWish:
+    return StopWish(hour * HOUR, (hour + hours) * HOUR, (f"server1.{name}",))
 
 
 def hours(draft: TripDraft) -> list[tuple[int, int]]:
