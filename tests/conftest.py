@@ -169,9 +169,9 @@ def _share_first_imports(entries: list[pytest.Item | pytest.Collector]) -> None:
 def sweeps_in_process(monkeypatch: pytest.MonkeyPatch) -> None:
     """Play replications in this process. For tests of what sweeps report: starting a worker takes longer than their runs."""
     from sim.studies.experiments import one_replication, sweeping
-    from tests.sim.studies.experiments.made import MadeEngine
+    from tests.sim.studies.experiments.made import MadePool
 
-    monkeypatch.setattr(sweeping, "engine_of", lambda _name, workers: MadeEngine(one_replication.play, workers))
+    monkeypatch.setattr(sweeping, "LocalPool", lambda _program: MadePool(one_replication.play))
 
 
 @pytest.fixture(scope="session")

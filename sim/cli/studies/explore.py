@@ -3,7 +3,6 @@
 import secrets
 import shlex
 import shutil
-from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
 
@@ -104,7 +103,8 @@ def explore(
     violation (--planted all: every bug found; --twice: no difference), 1 error, 2 bad scenario or option, 99 otherwise.
     """
     from sim.cli.studies.explore_call import Exploring
-    from sim.studies.explore.cluster import cluster_workers
+    from sim.engine.processes.cluster_pool import cluster_pools
+    from sim.engine.processes.pool import LocalPool
 
     with foreseen(json=json):
         if python is not None and not twice:
@@ -121,19 +121,21 @@ def explore(
         _check(seeds, planted)
         if new_seeds is not None:
             seeds = _draw_seeds(new_seeds, json=json)
-        exploring = Exploring(
-            scenario=scenario,
-            changes=change or [],
-            workers=workers or usable_cores(),
-            through_api_share=through_api_share,
-            planted=None if planted == _ALL else planted,
-            out=out,
-            again=_again(scenario, change or [], planted, through_api_share),
-            json=json,
-        )
         try:
-            with stopping_in_order(), cluster_workers(engine, workers) as cluster:
-                exploring = replace(exploring, cluster=cluster)
+            with stopping_in_order(), cluster_pools(engine) as cluster:
+                new_pool, slots = cluster or (LocalPool, usable_cores())
+                exploring = Exploring(
+                    scenario=scenario,
+                    changes=change or [],
+                    workers=workers or usable_cores(),
+                    through_api_share=through_api_share,
+                    planted=None if planted == _ALL else planted,
+                    out=out,
+                    again=_again(scenario, change or [], planted, through_api_share),
+                    json=json,
+                    new_pool=new_pool,
+                    slots=workers or slots,
+                )
                 if planted == _ALL:
                     code = exploring.planted_bugs(seeds)
                 elif twice:

@@ -17,6 +17,7 @@ from sim.cli.terminal import (
     say,
     warn,
 )
+from sim.engine.processes.pool import LocalPool, NewPool
 from sim.fleet.fleet import Fleet
 from sim.records.history import Json
 from sim.report.wording import count
@@ -30,7 +31,7 @@ from sim.studies.explore.outcome import SeedOutcome
 from sim.studies.explore.planted import BugResult, BugSearch
 from sim.studies.explore.simplify import settings_of
 from sim.studies.explore.task import parse_seeds
-from sim.studies.explore.workers import Interpreter, NewWorkers, Workers
+from sim.studies.explore.workers import Interpreter, Workers
 from sim.studies.planted_bugs import CATALOGUE, find
 from sim.util.wording import flow_text
 
@@ -99,15 +100,12 @@ class Exploring:
     again: str
     """The command line without ``--seeds``."""
     json: bool
-    cluster: tuple[NewWorkers, int] | None = None
-    """Factory and size of pools on a cluster; None if seeds run on this machine.
+    new_pool: NewPool
+    slots: int
+    """Number of seeds that a pool of ``new_pool`` runs at a time, on this machine or on a cluster.
 
-    A failing seed is always saved and shrunk on this machine.
+    A failing seed is always saved and shrunk on this machine, by ``workers`` processes.
     """
-
-    @property
-    def _pools(self) -> tuple[NewWorkers, int]:
-        return self.cluster or (Workers, self.workers)
 
     def seeds(self, text: str, *, keep_going: bool, shrink_s: float | None) -> ExitCode:
         """Play the seeds; save, shrink and describe the lowest failing seed. With ``shrink_s`` None, don't shrink."""
@@ -119,9 +117,8 @@ class Exploring:
         interpreter = Interpreter(planted=self.planted)
         with Workers(self.workers, interpreter) as workers, ExitStack() as stack:
             playing = workers
-            if self.cluster is not None:
-                new_workers, slots = self.cluster
-                playing = stack.enter_context(new_workers(slots, interpreter))
+            if self.new_pool is not LocalPool:
+                playing = stack.enter_context(Workers(self.slots, interpreter, self.new_pool))
             try:
                 lowest = self._play(plan, playing, tally)
             finally:  # also after an interruption or error
@@ -149,9 +146,8 @@ class Exploring:
     def planted_bugs(self, text: str | None) -> ExitCode:
         """Search for every planted bug that fits the scenario, and print the table."""
         loaded = self._load()
-        new_workers, slots = self._pools
         seeds = None if text is None else parse_seeds(text)
-        search = BugSearch(loaded.resolved, seeds, self.through_api_share, slots, new_workers)
+        search = BugSearch(loaded.resolved, seeds, self.through_api_share, self.slots, self.new_pool)
         network = loaded.scenario.network
         shares_power = network.stations.per_node > 0 and network.power is not None and network.power.has_limit
         needs = _makes_trips(loaded.scenario), network.stations.per_node > 0, shares_power
@@ -188,10 +184,9 @@ class Exploring:
         seeds = parse_seeds(text)
         plan = Plan(self._data(loaded), seeds, through_api_share=self.through_api_share)
         differing: list[int] = []
-        new_workers, slots = self._pools
         with (
             ExplorationDisplay(json=self.json) as display,
-            closing(explore_twice(plan, slots, python, self.planted, new_workers)) as playings,
+            closing(explore_twice(plan, self.slots, python, self.planted, self.new_pool)) as playings,
         ):
             display.phase("playing", 2 * len(seeds))
             for played in playings:

@@ -6,9 +6,8 @@
 ``measures``     definitions of the measures
 ``warm_up``      the start of a replication, which is not measured
 ``measuring``    the measures' values in one replication
-``engines``      where replications run: local processes, or a Dask cluster
 ``schedule``     which replication is next, and the stopping rule
-``running``      runs a schedule on an engine, and recovers from dead workers
+``running``      runs a schedule in a pool, and recovers from dead workers; the workers' program
 ``summary``      from results to the report: confidence intervals, pooled percentiles, differences
 ``answers``      the answer at the top of the page, for each kind of question
 ``model``        the report, as ``sweep.json`` holds it

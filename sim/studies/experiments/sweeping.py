@@ -11,6 +11,9 @@ from pathlib import Path
 import orjson
 
 from nodes.util.documents import Plain
+from sim.engine.processes.cluster_pool import cluster_pools
+from sim.engine.processes.dask import engine_problem
+from sim.engine.processes.pool import LocalPool
 from sim.engine.processes.python import usable_cores
 from sim.errors import BadSweep
 from sim.fleet.fleet import Fleet
@@ -28,7 +31,6 @@ from sim.scenario.advice.overridden import overriding
 from sim.scenario.load import load_sweep
 from sim.scenario.schema import Scenario
 from sim.scenario.sweep import Sweep
-from sim.studies.experiments.engines import engine_of
 from sim.studies.experiments.grid import Axis, Cell, axes_of, cells_of, repeated
 from sim.studies.experiments.measures import DEFAULT_MEASURES, OF_NODES
 from sim.studies.experiments.model import SweepReport
@@ -94,6 +96,8 @@ class SweepPlan:
 
         Raises ``BadSweep`` and ``DocumentError`` before the first replication.
         """
+        if problem := engine_problem(self.engine):
+            raise BadSweep(problem)
         axes = axes_of(self.settings.set, self.changes)
         varied = [axis.path for axis in axes if len(axis.values) > 1]
         no_effect = list(self._check_effect_in_mode(varied))
@@ -120,13 +124,14 @@ class SweepPlan:
         options = self._options(axes, warm_up)
 
         def run(schedule: Schedule) -> Schedule:
-            engine = engine_of(self.engine, self.workers)
-            with display(schedule, engine.slots) as on_progress:
-                try:
-                    SweepRunner(schedule, engine, results, on_progress).run()
-                except KeyboardInterrupt:
-                    again = f"the results are in {folder}, and the same command goes on from there"
-                    raise SweepInterrupted(f"interrupted; {again}") from None
+            with cluster_pools(self.engine) as cluster:
+                new_pool, slots = cluster or (LocalPool, self.workers)
+                with display(schedule, slots) as on_progress:
+                    try:
+                        SweepRunner(schedule, new_pool, slots, results, on_progress).run()
+                    except KeyboardInterrupt:
+                        again = f"the results are in {folder}, and the same command goes on from there"
+                        raise SweepInterrupted(f"interrupted; {again}") from None
             return schedule
 
         warm_ups: list[WarmUp] = [warm_up] * len(cells)

@@ -5,7 +5,7 @@
 ``one_seed``      runs and audits one seed in the current process
 ``outcome``       result of a seed: violations, or the exception that ended it
 ``task``          what a worker process runs; ranges of seeds
-``workers``       pool of worker processes, and their program; ``cluster`` runs them through Dask
+``workers``       runs tasks in a pool of worker processes; the workers' program
 ``failing_run``   run folders of a failing seed, before and after shrinking
 ``shrink``        delta debugging of a failing scenario (ddmin)
 ``simplify``      the single simplifications that it tries

@@ -6,10 +6,11 @@ from collections.abc import Generator, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from sim.engine.processes.pool import LocalPool, NewPool
 from sim.records.history import Json
 from sim.studies.explore.outcome import SeedOutcome
 from sim.studies.explore.task import Task
-from sim.studies.explore.workers import Interpreter, NewWorkers, Workers
+from sim.studies.explore.workers import Interpreter, Workers
 from sim.util.statistics.samples import percentile
 
 
@@ -134,7 +135,7 @@ class RepeatedSeed:
 
 
 def explore_twice(
-    plan: Plan, workers: int, python: str | None, planted: str | None, new_workers: NewWorkers = Workers
+    plan: Plan, workers: int, python: str | None, planted: str | None, new_pool: NewPool = LocalPool
 ) -> Generator[RepeatedSeed]:
     """Run all seeds, then all again with another hash seed and optionally another interpreter (``python``).
 
@@ -142,10 +143,10 @@ def explore_twice(
     """
     first: dict[int, SeedOutcome] = {}
     everything = replace(plan, keep_going=True)
-    with new_workers(workers, Interpreter(planted=planted, hash_seed=_HASH_SEEDS[0])) as one:
+    with Workers(workers, Interpreter(planted=planted, hash_seed=_HASH_SEEDS[0]), new_pool) as one:
         for outcome in explore_seeds(everything, one):
             first[outcome.seed] = outcome
             yield RepeatedSeed(0, outcome, same=True)
-    with new_workers(workers, Interpreter(python or sys.executable, planted, _HASH_SEEDS[1])) as other:
+    with Workers(workers, Interpreter(python or sys.executable, planted, _HASH_SEEDS[1]), new_pool) as other:
         for outcome in explore_seeds(everything, other):
             yield RepeatedSeed(1, outcome, same=outcome.same_as(first[outcome.seed]))

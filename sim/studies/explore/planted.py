@@ -7,11 +7,12 @@ from queue import SimpleQueue
 from threading import Lock
 from typing import Any
 
+from sim.engine.processes.pool import LocalPool, NewPool
 from sim.errors import ExploreError
 from sim.records.history import Json
 from sim.studies.explore.exploration import Plan, explore_seeds
 from sim.studies.explore.outcome import SeedOutcome
-from sim.studies.explore.workers import Interpreter, NewWorkers, Workers
+from sim.studies.explore.workers import Interpreter, Workers
 from sim.studies.planted_bugs import PlantedBug
 
 
@@ -50,14 +51,14 @@ class BugSearch:
         seeds: range | None,
         through_api_share: float | None,
         workers: int,
-        new_workers: NewWorkers = Workers,
+        new_pool: NewPool = LocalPool,
     ) -> None:
         """``seeds``, if given, replaces the budgets of all bugs. ``workers`` is the number of parallel searches."""
         self._data = data
         self._seeds = seeds
         self._through_api_share = through_api_share
         self._count = workers
-        self._new_workers = new_workers
+        self._new_pool = new_pool
         self._searching: list[Workers] = []
         self._lock = Lock()
         self._stopped = False
@@ -85,7 +86,7 @@ class BugSearch:
     def _search(self, bug: PlantedBug) -> BugResult:
         seeds = range(1, bug.budget_seeds + 1) if self._seeds is None else self._seeds
         plan = Plan(bug.provoked_in(self._data), seeds, keep_going=True, through_api_share=self._through_api_share)
-        workers = self._new_workers(1, Interpreter(planted=bug.name))
+        workers = Workers(1, Interpreter(planted=bug.name), self._new_pool)
         with self._lock:
             if self._stopped:
                 return _result(bug, 0, 0.0, None, "stopped")

@@ -109,16 +109,16 @@ def test_a_cluster_plays_a_seed_twice(folder: Path) -> None:
 
 @pytest.mark.long
 def test_an_exploration_ends_when_the_cluster_is_gone(folder: Path) -> None:
+    from sim.engine.processes.cluster_pool import cluster_pools
     from sim.errors import ExploreError
     from sim.scenario.load import load_scenario
-    from sim.studies.explore.cluster import cluster_workers
     from sim.studies.explore.exploration import Plan, explore_seeds
-    from sim.studies.explore.workers import Interpreter
+    from sim.studies.explore.workers import Interpreter, Workers
 
     plan = Plan(load_scenario(Path("smoke")).resolved, range(1, 2))
-    with cluster(folder) as address, cluster_workers(f"dask://{address}", 1) as (new_workers, _):
+    with cluster(folder) as address, cluster_pools(f"dask://{address}") as (new_pool, _):
         pass  # Dask closes its client in the same way when it can't reconnect
-    with new_workers(1, Interpreter()) as workers, pytest.raises(ExploreError, match="scheduler was lost"):
+    with Workers(1, Interpreter(), new_pool) as workers, pytest.raises(ExploreError, match="scheduler was lost"):
         list(explore_seeds(plan, workers))
 
 

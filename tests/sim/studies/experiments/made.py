@@ -1,12 +1,11 @@
-"""Results, cells and engines for tests."""
+"""Results, cells and pools for tests."""
 
 from collections.abc import Callable
-from concurrent.futures import Future
-from concurrent.futures.process import BrokenProcessPool
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 
+from sim.engine.processes.pool import Death
 from sim.studies.experiments.grid import Axis, Cell, cells_of
 from sim.studies.experiments.model import SweepReport
 from sim.studies.experiments.replication import Result, Task
@@ -51,50 +50,37 @@ def result_of(
     return replace(result, worst_finding={"FAIL": "failed_limit", "INVALID": "failed_generator"}.get(verdict))
 
 
-class MadeEngine:
-    """Plays at once what a function says; a task that kills its worker breaks all that are under way."""
+class MadePool:
+    """Plays what a function says. The worker of a task dies as often as ``deaths`` names the task's key."""
 
-    def __init__(self, play: Callable[[Task], Result], slots: int = 3, deadly: tuple[str, ...] = ()) -> None:
+    def __init__(self, play: Callable[[Task], Result], slots: int = 3, deaths: tuple[str, ...] = ()) -> None:
         self.slots = slots
         self.played: list[str] = []
-        self.restarted = 0
+        self.played_alone: list[str] = []
         self.closed = False
         self._play = play
-        self._deadly = deadly
-        self._waiting: list[tuple[Task, Future[Result]]] = []
+        self._deaths = list(deaths)
+        self._tasks: list[Task] = []
 
-    def submit(self, task: Task) -> Future[Result]:
-        future: Future[Result] = Future()
-        self._waiting.append((task, future))
-        if len(self._waiting) == self.slots or task.key in self._deadly:
-            self._complete()
-        else:
-            self._complete_all_but_deadly(task, future)
-        return future
+    @property
+    def running(self) -> int:
+        return len(self._tasks)
 
-    def _complete_all_but_deadly(self, task: Task, future: Future[Result]) -> None:
-        self._waiting.remove((task, future))
-        self._finish(task, future)
+    def submit(self, job: Task, _request: object, _wear: float = 0.0) -> None:
+        self._tasks.append(job)
 
-    def _complete(self) -> None:
-        waiting = self._waiting
-        self._waiting = []
-        broken = any(task.key in self._deadly for task, _ in waiting)
-        for task, future in waiting:
-            if broken:
-                future.set_exception(BrokenProcessPool("a worker died"))
-            else:
-                self._finish(task, future)
-
-    def _finish(self, task: Task, future: Future[Result]) -> None:
+    def wait(self, _timeout_s: float | None = None) -> tuple[Task, object]:
+        task = self._tasks.pop(0)
+        if task.key in self._deaths:
+            self._deaths.remove(task.key)
+            return task, Death(-9, "was killed by signal 9", "")
         self.played.append(task.key)
+        if not self._tasks:
+            self.played_alone.append(task.key)
         try:
-            future.set_result(self._play(task))
-        except Exception as error:  # noqa: BLE001 - as an executor does
-            future.set_exception(error)
-
-    def restart(self) -> None:
-        self.restarted += 1
+            return task, self._play(task)
+        except Exception as error:  # noqa: BLE001 - as a worker does
+            return task, error
 
     def close(self) -> None:
         self.closed = True

@@ -4,6 +4,7 @@ import os
 import signal
 import tempfile
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -11,7 +12,7 @@ import pytest
 from sim.errors import ExploreError, WorkerDied
 from sim.studies.explore.exploration import Plan, explore_seeds
 from sim.studies.explore.task import Task
-from sim.studies.explore.workers import Interpreter, Worker, Workers
+from sim.studies.explore.workers import Interpreter, Workers
 from tests.sim.cli.commands import running
 from tests.sim.studies.explore.scenarios import FAULTS, TINY
 from tests.support.waiting import wait_until
@@ -43,15 +44,15 @@ def test_every_worker_gets_the_same_result(shared_pool: Workers) -> None:
 
 def test_a_worker_that_is_killed_is_an_error_that_names_its_seed() -> None:
     """For example by the kernel, when memory runs out."""
-    worker = Worker(Interpreter())
-    try:
-        worker.give(Task(77, TINY))
-        os.kill(worker.pid, signal.SIGKILL)
-        with pytest.raises(WorkerDied, match="seed 77: its worker process was killed by signal 9") as raised:
-            worker.take()
-        assert raised.value.seed == 77
-    finally:
-        worker.end()
+
+    def one_task_then_kill() -> Iterator[Task]:
+        yield Task(77, TINY)
+        os.kill(pids_of(workers)[0], signal.SIGKILL)
+
+    message = "seed 77: its worker process was killed by signal 9"
+    with Workers(2) as workers, pytest.raises(WorkerDied, match=message) as raised:
+        list(workers.play(one_task_then_kill()))
+    assert raised.value.seed == 77
 
 
 @pytest.mark.parametrize(
@@ -85,12 +86,14 @@ def test_a_worker_that_is_ended_while_it_plays_leaves_no_run_behind(
     """Ctrl-C ends workers in the middle of a run; its databases must be removed."""
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     monkeypatch.setattr(tempfile, "tempdir", None)
-    worker = Worker(Interpreter())
-    try:
-        worker.give(Task(1, TINY | {"fleet": {"vehicles": 5_000}}, swarm=False))
+
+    def one_task_then_ctrl_c() -> Iterator[Task]:
+        yield Task(1, TINY | {"fleet": {"vehicles": 5_000}}, swarm=False)
         wait_until(lambda: any(tmp_path.rglob("*.db")))
-    finally:
-        worker.end()
+        raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt), Workers(2) as workers:
+        list(workers.play(one_task_then_ctrl_c()))
     assert list(tmp_path.iterdir()) == []
 
 
@@ -101,7 +104,7 @@ def test_an_invalid_scenario_is_an_error_that_names_its_seed(shared_pool: Worker
 
 
 def pids_of(workers: Workers) -> list[int]:
-    return [worker.pid for worker in workers._workers]
+    return [worker.process.pid for worker in workers._pool._workers]
 
 
 def test_no_worker_outlives_its_pool() -> None:
@@ -117,12 +120,11 @@ def test_no_worker_outlives_its_pool() -> None:
 
 def test_a_worker_whose_parent_is_gone_ends_by_itself() -> None:
     """Its channel is closed then."""
-    worker = Worker(Interpreter())
-    try:
-        worker._child.channel.close()
-        assert worker._child.process.wait(60) == 0
-    finally:
-        worker.end()
+    with Workers(1) as workers:
+        list(workers.play(tasks(1)))
+        (worker,) = workers._pool._workers
+        worker.channel.close()
+        assert worker.process.wait(60) == 0
 
 
 def test_results_of_abandoned_tasks_are_discarded(shared_pool: Workers) -> None:
@@ -132,6 +134,18 @@ def test_results_of_abandoned_tasks_are_discarded(shared_pool: Workers) -> None:
     abandoned.close()
     numbers = sorted(task.number for task, _ in shared_pool.play(tasks(3)))
     assert numbers == [0, 1, 2]
+
+
+def test_tasks_wait_for_a_worker_if_all_workers_have_abandoned_tasks() -> None:
+    def one_task_then_an_error() -> Iterator[Task]:
+        yield from tasks(1)
+        raise LookupError
+
+    with Workers(2) as workers:
+        for _ in range(2):
+            with suppress(LookupError):
+                list(workers.play(one_task_then_an_error()))
+        assert len(list(workers.play(tasks(1)))) == 1
 
 
 def test_a_worker_killed_from_another_thread_raises_worker_died() -> None:
