@@ -76,7 +76,7 @@ class EventStream:
         self._interests: dict[int, Interest] = {}
         self._lost: set[int] = set()
         """Readers dropped for being too slow, whose connections have not ended yet."""
-        self._of: Counter[str] = Counter()
+        self._streams_by_caller: Counter[str] = Counter()
         """Number of readers of each principal, if callers are authenticated."""
         self._next = 0
         self._closed = False
@@ -133,7 +133,7 @@ class EventStream:
         """
         if self._closed or len(self) >= self._readers_max:
             raise NodeBusy(f"{len(self)} event streams are open, the limit")
-        if whose is not None and self._of[whose] >= whose_max:
+        if whose is not None and self._streams_by_caller[whose] >= whose_max:
             raise TooManyRequests(
                 f"the caller has {whose_max} event streams open, the limit", retry_after_s=_CLOSE_ONE_S
             )
@@ -152,16 +152,17 @@ class EventStream:
 
     @contextmanager
     def _counted(self, whose: str | None) -> Generator[None]:
+        """Count an open stream of a caller while the context lasts. Streams of unnamed callers aren't counted."""
         if whose is None:
             yield
             return
-        self._of[whose] += 1
+        self._streams_by_caller[whose] += 1
         try:
             yield
         finally:
-            self._of[whose] -= 1
-            if not self._of[whose]:
-                del self._of[whose]
+            self._streams_by_caller[whose] -= 1
+            if not self._streams_by_caller[whose]:
+                del self._streams_by_caller[whose]
 
     def close(self) -> None:
         """End every stream after the items published so far."""

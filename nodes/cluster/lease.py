@@ -101,6 +101,7 @@ class Lease:
             self._lose(error)
 
     async def _renew(self) -> None:
+        """Renew the database's lock, and extend the lease from the time at which the renewal was sent."""
         sent_s = self._now_s()
         # A timer, because a server that hangs doesn't confirm a cancellation either.
         timer = self._clock.call_later_s(self._limits.lease_patience_s, self._give_up)

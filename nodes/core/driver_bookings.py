@@ -140,10 +140,12 @@ def _page_from(query: ReadBookings, node_id: str, body: Json) -> BookingsPage | 
         return None
     for item in body["items"]:
         position = _cursor(query.kind, item)
-        is_on_page = type(position[0]) is int and (query.before is None or position < query.before)
+        at_ms, _ = position
+        is_on_page = type(at_ms) is int and (query.before is None or position < query.before)
         if not is_on_page or owner_of(item["id"]) != node_id or query.driver_id not in (None, item["driver_id"]):
             return None
-    return BookingsPage(body["items"], body.get("next_cursor") and _cursor(query.kind, body["items"][-1]), [])
+    following = _cursor(query.kind, body["items"][-1]) if body.get("next_cursor") else None
+    return BookingsPage(body["items"], following, [])
 
 
 def _cursor(kind: BookingKind, item: Json) -> PageCursor:

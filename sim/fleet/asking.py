@@ -75,6 +75,7 @@ class Asker:
         return (yield from self._wait({"id": booking_id, "status": "WAITING", "wait_until_ms": lost["end_ms"]}))
 
     def _ask(self, start_s: float, until_s: float) -> Generator[Event, Any, RequestOutcome]:
+        """Ask for any point of the site from ``start_s`` on. A driver who joins the line waits until ``until_s``."""
         driver = self._driver
         plan = driver.plan
         driver.attempts += 1

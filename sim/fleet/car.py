@@ -219,6 +219,7 @@ class Car:
     def _send(
         self, f: str, point_id: str, action: Action, value: Json, version: int | None = None
     ) -> Generator[Event, Any, Reply]:
+        """Send a request to reserve, move or cancel, and keep the record of the held reservations up to date."""
         lane = self._new_lane()
         if isinstance(action, (Cancel, MoveReservation)):
             outcome = yield from lane.change(f, action, value, version)
@@ -233,6 +234,7 @@ class Car:
         return _reply(outcome)
 
     def _charge(self, lane: Driver, reservation: Json) -> Generator[Event, Any, Reply]:
+        """Wait for a reservation's start, plug in and charge, and record the figures of the charge."""
         stay = Stay(lane)
         yield from lane.wait(lane.simulated_s(reservation["start_ms"]) - lane.now_s)
         reservation = self._record.held.get(reservation["id"], reservation)  # another process may have moved it

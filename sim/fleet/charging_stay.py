@@ -333,14 +333,14 @@ class Stay:
             is_done = driver.now_s >= done_s or (when_full and driver.now_s >= intake.full_s)
             return not is_done and not client.closing.triggered
 
-        every_s = client.scenario.fleet.meter_every_s if self._readings_count(session, intake, supply) else None
+        every_s = client.scenario.fleet.meter_every_s if self._readings_affect_bill(session, intake, supply) else None
         while stays():
             wait_s = min(every_s or client.reading_due_s(window_end_s - driver.now_s), done_s - driver.now_s)
             yield from driver.wait(wait_s) if supply is None else supply.wait(wait_s)
             if stays() and not (yield from self._send_reading(session, intake)):
                 return
 
-    def _readings_count(self, session: Json, intake: Intake, supply: Supply | None) -> bool:
+    def _readings_affect_bill(self, session: Json, intake: Intake, supply: Supply | None) -> bool:
         """Whether further meter readings can change the bill.
 
         Readings matter if the price depends on when the energy flowed, or on pauses where the tariff bills time.
@@ -352,10 +352,9 @@ class Stay:
         tariff = prices.tariff_of(driver.plan.group)
         if supply is None or tariff.needs_curve:
             return tariff.needs_curve
-        may_stand = not plan.leaves_when_full or bool(plan.overstay_s)
-        return (may_stand and tariff.has_idle_fee) or any(
-            component.dimension == "TIME" for component in tariff.components
-        )
+        may_stand_idle = not plan.leaves_when_full or bool(plan.overstay_s)
+        bills_time = any(component.dimension == "TIME" for component in tariff.components)
+        return bills_time or (may_stand_idle and tariff.has_idle_fee)
 
     def _send_reading(self, session: Json, intake: Intake, state: str | None = None) -> Generator[Event, Any, bool]:
         """Send the energy so far, and the vehicle's state if it has changed. Return whether the session goes on."""

@@ -123,6 +123,7 @@ class Driver:
         began_s = self.now_s
         attempt = 0
         while True:
+            # 1. Send the request. ``f`` is the operation's name in the history.
             seen = self._observed.get(request.point_id) if f == "reserve" else None
             outcome: RequestOutcome = yield client.send_as_event(self._identity, f, self._node_id, request, value, seen)
             self._was_answered = outcome.kind == "ok" or not outcome.may_be_retried
@@ -133,14 +134,16 @@ class Driver:
                     self._node_id = owner
                     self._node_index = self._nodes.index(owner)
                 return outcome
+            # 2. Learn from the failure: the terms that bar the driver, the point's version, a node that doesn't answer.
             if outcome.error in TERMS_BY_ERROR and f != "move":
                 self.barred_by = outcome.error
             if f == "reserve" and outcome.kind == "fail" and outcome.version is not None:
-                self._observed = {request.point_id: (outcome.version[0], outcome.version[1], client.civil_ms())}
+                self._observed = {request.point_id: (*outcome.version, client.civil_ms())}
             if outcome.needs_another_node:
                 self._use_next_node()
             elif not (patient and outcome.may_be_retried):
                 return outcome
+            # 3. Pause before the next attempt, or give up.
             if attempt < client.scenario.client.retries_max:
                 yield client.environment.timeout(max(outcome.retry_after_s, self._backoff_s(attempt)) * client.scale)
             elif f == "stop" and self._still_tries_to_stop(self.now_s - began_s):
@@ -276,24 +279,12 @@ class Driver:
         if outcome.kind != "ok":
             self._use_next_node()
             return []
-        plan = self.plan
         client = self.client
         items = outcome.body["items"]
         ids = list(map(_id_of, items))
         if self.tab is not None:
             self.tab.show(ids)
-        if client.city.stations:
-            others = {point.id for point in client.city.station_points}
-            ids = [point_id for point_id in ids if point_id not in others]
-        # Nodes that are shared may have points that are not the scenario's, and a company may invent some.
-        if client.driver_suffix or client.city.companies is not None:
-            ids = [point_id for point_id in ids if point_id in client.city.by_id]
-        if plan.connectors is not None:
-            by_id = client.city.by_id
-            ids = [point_id for point_id in ids if point_id in by_id and by_id[point_id].connector in plan.connectors]
-        if plan.site is not None and (elsewhere or not plan.site.point_set.issuperset(ids)):
-            ids = [point_id for point_id in ids if (point_id in plan.site.point_set) != elsewhere]
-        ids = self.affordable(self.permitted(ids))
+        ids = self._usable(ids, elsewhere=elsewhere)
         if client.has_nodes:
             now_ms = client.civil_ms()
             usable = set(ids)
@@ -303,6 +294,24 @@ class Driver:
                 if item["id"] in usable and (version := item.get("witness"))
             }
         return ids
+
+    def _usable(self, ids: list[str], *, elsewhere: bool) -> list[str]:
+        """Return the points among ``ids`` that the driver can use: at the driver's site, or ``elsewhere``."""
+        plan = self.plan
+        city = self.client.city
+        if city.stations:  # the stations' points have drivers of their own
+            others = {point.id for point in city.station_points}
+            ids = [point_id for point_id in ids if point_id not in others]
+        # Nodes that are shared may have points that are not the scenario's, and a company may invent some.
+        if self.client.driver_suffix or city.companies is not None or plan.connectors is not None:
+            ids = [point_id for point_id in ids if point_id in city.by_id]
+        if plan.connectors is not None:
+            ids = [point_id for point_id in ids if city.by_id[point_id].connector in plan.connectors]
+        if plan.site is not None and elsewhere:
+            ids = [point_id for point_id in ids if point_id not in plan.site.point_set]
+        elif plan.site is not None and not plan.site.point_set.issuperset(ids):
+            ids = [point_id for point_id in ids if point_id in plan.site.point_set]
+        return self.affordable(self.permitted(ids))
 
     def wait(self, duration_s: float) -> Generator[Event, Any]:
         """Wait, at most until the run closes."""

@@ -61,9 +61,11 @@ class Fleet:
         self._scenario = scenario
         self._randomness = Randomness(scenario.seed)
         locate = locate or (lambda path, message: Problem(scenario.name, 1, 1, dotted(path), message))
+        # 1. Refuse a scenario that is too large, or whose own code doesn't load.
         check_size(scenario, locate, has_nodes=has_nodes)
         if runs_code:
             check_own_code(scenario, locate)
+        # 2. Read the recorded sessions and the timetables, which shape the network.
         replay = scenario.fleet.replay
         if replay is not None and uses_done_charging(scenario):
             replay = replay.model_copy(update={"uses_done_charging": True})
@@ -77,6 +79,7 @@ class Fleet:
         network = visits.admitted_by(network)
         self.drain_s = visits.drain_s(scenario.time)
         """How long vehicles may stay after ``time.duration_s``: as the scenario says, or else as long as they need."""
+        # 3. Build the city, with its tariffs and its sites' power limits.
         zipf_s = scenario.fleet.popularity_zipf_s
         self.city: City = build_city(network, zipf_s, self._randomness, stations, scenario.time.start)
         if scenario.fleet.near_points:
@@ -92,6 +95,7 @@ class Fleet:
             if timetable := timetables.get(site.name):
                 site.returns = timetable.first_week()
                 site.timetable_s = timetable.partial_span_s()
+        # 4. Number the vehicles: the fleet's, then the sites' visitors, then the sites' own.
         count = len(self._sessions) or count_vehicles(scenario.fleet, scenario.time.duration_s, self._randomness)
         self._visitors: list[SiteVisitors] = visitors_of(scenario, self.city.sites, self._randomness, count)
         drawn = count + sum(len(visitors.vehicles) for visitors in self._visitors)
@@ -108,7 +112,7 @@ class Fleet:
         self.departed = 0
         """Number of vehicles that have finished."""
         self._prepared: Iterator[Plan] | None = None
-        self._part = (0, 1)
+        self._part = (0, 1)  # this process's index among the processes that share the fleet, and their number
 
     def _visit_bounds(self) -> VisitBounds:
         fleet = self._scenario.fleet

@@ -85,6 +85,7 @@ class Mover:
         return end_ms if moved is None else int(moved["end_ms"])
 
     def _ask(self, reservation_id: str, version: int | None, window: Json) -> Generator[Event, Any, Json | None]:
+        """Ask to move a reservation to a window, or to a shorter one if that is taken. Return it if it was moved."""
         driver = self._driver
         if driver.client.closing.triggered:
             return None

@@ -60,7 +60,7 @@ class ReservedVisit:
         driver = self._driver
         wished_s = self._wished_s
         candidates: list[str] = []
-        retry: tuple[str, float] | None = None
+        retry: tuple[str, float] | None = None  # a refused point to ask again, and the later start to ask for
         while driver.attempts < plan.attempts_max and not self._client.closing.triggered:
             start_s = max(wished_s, driver.now_s)
             if start_s > wished_s + plan.patience_s:

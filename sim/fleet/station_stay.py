@@ -47,7 +47,7 @@ class StationStay:
         self._point_id = point_id
         self._wanted_wh = int(visit.wanted_wh)
         wanted_wh = max(1, self._wanted_wh)
-        self._curve = _cut(battery, wanted_wh)
+        self._curve = _curve_of_visit(battery, wanted_wh)
         self._vehicle = Vehicle(wanted_wh, 0, ceil(battery.max_power_w), phases=phases or 3, flows=[], visit=visit)
         """The vehicle as the station sees it.
 
@@ -108,12 +108,15 @@ class StationStay:
         return self._vehicle.capacity_wh - self._vehicle.charged_mj / MJ_PER_WH
 
 
-def _cut(battery: Battery, wanted_wh: int) -> Curve:
+def _curve_of_visit(battery: Battery, wanted_wh: int) -> Curve:
     """Return a battery's curve, rescaled so that 0 is the present state and 1 the state with the wanted energy."""
     span = wanted_wh / battery.capacity_wh
-    before = [(at, share) for soc, share in battery.curve if (at := (soc - battery.soc) / span) < 1 - 1e-9]
-    if len(before) in (0, len(battery.curve)):
+    rescaled = [((soc - battery.soc) / span, share) for soc, share in battery.curve]
+    before_end = [(at, share) for at, share in rescaled if at < 1 - 1e-9]
+    if len(before_end) in (0, len(rescaled)):
         return linear_taper(1)
-    at, share = before[-1]
-    next_soc, next_share = battery.curve[len(before)]
-    return (*before, (1.0, share + (next_share - share) * (1 - at) / ((next_soc - battery.soc) / span - at)))
+    # The share of the power at 1 lies on the line between the last corner before 1 and the next corner.
+    last_at, last_share = before_end[-1]
+    next_at, next_share = rescaled[len(before_end)]
+    end_share = last_share + (next_share - last_share) * (1 - last_at) / (next_at - last_at)
+    return (*before_end, (1.0, end_share))

@@ -54,6 +54,7 @@ class LimitFollower:
         self._is_plugged = False
 
     def _follow(self) -> Generator[Event, Any]:
+        """Poll the power that the site offers, and apply each new offer, until the vehicle is unplugged."""
         client = self._driver.client
         while self._is_plugged:
             power = yield client.bridge.event_of(self._ask())
@@ -91,6 +92,7 @@ class LimitFollower:
             self._offer(power["then_w"])
 
     def _offer(self, watts: float) -> None:
+        """Let the battery take up to this power from now on, and set a timer for when it is then full."""
         if not self._is_plugged:
             return
         intake = self._intake

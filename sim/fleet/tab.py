@@ -63,6 +63,7 @@ class Tab:
             self._woken.succeed()
 
     def _run(self) -> Generator[Event, Any]:
+        """Read the driver's lists as a browser's tab does: periodically, and at once when they are outdated."""
         client = self._client
         page_size = int(client.scenario.virtual.limits.get("page_size", Limits().page_size))
         while self._is_outdated or (self._is_open and not client.closing.triggered):

@@ -9,7 +9,7 @@ from nodes.domain.ids import owner_of
 from nodes.requests.actions import ReadPoint
 from nodes.requests.request import Request
 from sim.city.city import CityPoint
-from sim.fleet.client.request_client import Identity, RequestClient
+from sim.fleet.client.request_client import NO_VEHICLE, Identity, RequestClient
 from sim.runs.run_folder import RunRecord
 from sim.worlds.local_convergence import compare_views, polling_session, wait_for_convergence
 
@@ -43,7 +43,7 @@ async def read_final_views(
     for batch in batched(enumerate(views), _CONCURRENT_READS):
         await asyncio.gather(
             *(
-                client.read_view(Identity(-1, "reader", -1 - number), node_id, point_id, last=True)
+                client.read_view(Identity(NO_VEHICLE, "reader", -1 - number), node_id, point_id, last=True)
                 for number, (node_id, point_id) in batch
             )
         )
@@ -54,7 +54,7 @@ async def read_final_points(client: RequestClient, points: Sequence[CityPoint]) 
     for batch in batched(enumerate(points), _CONCURRENT_READS):
         reads = []
         for number, point in batch:
-            reader = Identity(-1, "reader", -1 - _VIEWS_MAX - number)
+            reader = Identity(NO_VEHICLE, "reader", -1 - _VIEWS_MAX - number)
             read = Request(point.id, ReadPoint())
             reads.append(client.send(reader, "read", owner_of(point.id), read, {"what": "point"}, is_scheduled=False))
         await asyncio.gather(*reads)

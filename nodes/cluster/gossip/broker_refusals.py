@@ -58,8 +58,10 @@ class RefusalTracker:
         self._awaits_echo = False
         self._is_behind = False
         """Whether retained messages have arrived since the last check: the echo is queued behind such messages."""
-        self._probe: tuple[Message, float] | None = None
-        """The message whose echo is awaited, and the start of the wait."""
+        self._probe: Message | None = None
+        """The message whose echo is awaited."""
+        self._probed_s = 0.0
+        """When the wait for the echo began."""
 
     @property
     def refusal(self) -> BrokerRefusal | None:
@@ -136,9 +138,10 @@ class RefusalTracker:
         """Choose, from messages about to be published, the message whose echo is awaited."""
         for message in messages if self._awaits_echo else ():
             if self._probe is None:
-                self._probe = (message, now_s) if self._subscribed.fullmatch(message.topic) else None
-            elif message.topic == self._probe[0].topic:
-                self._probe = message, self._probe[1]  # repeating the earlier one would undo it
+                self._probe = message if self._subscribed.fullmatch(message.topic) else None
+                self._probed_s = now_s
+            elif message.topic == self._probe.topic:
+                self._probe = message  # repeating the earlier one would undo it
 
     @property
     def refuses_subscription(self) -> bool:
@@ -148,7 +151,7 @@ class RefusalTracker:
     def on_message(self, message: Message) -> None:
         """Check whether an arriving message is the awaited echo."""
         self._is_behind |= message.retain
-        if self._probe is not None and message.topic == self._probe[0].topic and not message.retain:
+        if self._probe is not None and message.topic == self._probe.topic and not message.retain:
             self._awaits_echo = False
             self._probe = None
             self._clear()
@@ -157,10 +160,10 @@ class RefusalTracker:
         """Return the message to publish again if the echo is overdue; else None."""
         was_behind = self._is_behind
         self._is_behind = False
-        if self._probe is None or was_behind or now_s - self._probe[1] < _ECHO_S:
+        if self._probe is None or was_behind or now_s - self._probed_s < _ECHO_S:
             return None
-        self._refuse(Refused.MESSAGES, f"{self._probe[0].topic} was published, and did not come back")
-        return self._probe[0]
+        self._refuse(Refused.MESSAGES, f"{self._probe.topic} was published, and did not come back")
+        return self._probe
 
     def _refuse(self, what: Refused, detail: str) -> None:
         self._refusal = BrokerRefusal(what, detail)

@@ -113,14 +113,15 @@ class _PacketReader:
         """The header of the arriving packet, kept because amqtt cancels a slow read and begins another."""
         self._packet = BytesIO()
         self._left = 0
-        """Unread bytes of the packet; negative: the stream has ended."""
+        """Unread bytes of the packet."""
+        self._has_ended = False
 
     async def read(self, n: int) -> bytes:
         """Return the next bytes. Raises ``ConnectionResetError`` or ``IncompleteReadError`` at the end."""
-        if n and not self._left:
+        if n and not self._left and not self._has_ended:
             await self._read_packet()
-        if not 0 <= n <= self._left:
-            self._left = -1
+        if self._has_ended or not 0 <= n <= self._left:
+            self._has_ended = True
             raise ConnectionResetError
         self._left -= n
         return self._packet.read(n)

@@ -130,6 +130,7 @@ class MqttBus:
         await self._supervisor.stop()
 
     async def _run(self, listener: BusListener) -> None:
+        """Keep a connection: whenever it ends or fails, pause, and try the next member of the broker's cluster."""
         first_ms, longest_ms = self._limits.broker_retry_ms
         failures = 0
         while True:
@@ -144,7 +145,7 @@ class MqttBus:
                 self._checked.discard(self._members[0])
                 self._refusals.on_ended_early(self._unconfirmed)
             failures += 1
-            self._members.rotate(-1)
+            self._members.append(self._members.popleft())
             await self._clock.sleep_s(pause_ms * (0.5 + self._rng.random()) / 1000)
 
     async def _attempt(self, listener: BusListener, *, has_failed_long: bool) -> None:

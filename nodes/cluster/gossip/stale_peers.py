@@ -48,8 +48,10 @@ class StalePeers:
             self._review(peer_id)
 
     def _review(self, peer_id: str) -> None:
+        """Record and announce that a peer has become stale, or is no longer stale."""
         is_stale = self.is_stale(peer_id)
-        if is_stale == (peer_id in self._since_s):
+        was_stale = peer_id in self._since_s
+        if is_stale == was_stale:
             return
         if is_stale:
             self._since_s[peer_id] = self._clock.monotonic_s()

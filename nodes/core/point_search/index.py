@@ -239,6 +239,7 @@ def _own_match(point: Point, filters: Filters, now_ms: int) -> Json | None:
 
 
 def _fits(filters: Filters, name: str, connector: str | None, max_power_w: int, maintenance: bool) -> bool:
+    """Whether a point's fixed properties pass the filters. A filter of None lets every point pass."""
     return (
         (filters.name is None or name == filters.name)
         and (filters.connector is None or connector == filters.connector)

@@ -24,6 +24,8 @@ _SMALLEST_M = 1.0
 """Radius of the smallest circle. Points with the same coordinates can't be divided further."""
 _ANY_LAT = 91.0
 """A value above any latitude."""
+_BEFORE_ALL = (-math.inf, "")
+"""A sort key that precedes the key of every point."""
 
 
 @statically_frozen
@@ -106,31 +108,43 @@ class Places:
         return iter(known)
 
     def _search(self, near: Near, after: str, after_at: Coordinates | None = None) -> Iterator[str]:
-        x, y, z = on_sphere(near.lat, near.lon)
-        done = (-1.0, "")
+        """Yield the points in the circle, nearest first, and only those behind ``after`` if that point is in the circle.
+
+        Searches growing circles, so that a caller who needs few points doesn't pay for all.
+        """
+        last_key = _BEFORE_ALL
         done_m = 0.0
         if after_at is not None:
             done_m = near.distance_m(*after_at)
             if done_m <= near.radius_m:
-                done = squared_chord(near, *after_at), after
+                last_key = squared_chord(near, *after_at), after
         for radius_m in self._radii(near, done_m):
-            longest = (2 * math.sin(min(math.pi, radius_m / EARTH_RADIUS_M) / 2)) ** 2
-            south = near.lat - _degrees(radius_m)
-            north = near.lat + _degrees(radius_m)
-            found = [
-                (chord, point_id)
-                for row, first, last in self._around(near, radius_m)
-                for _, lat, point_id, px, py, pz in row[first:last]
-                if south <= lat <= north
-                and (chord := (dx := px - x) * dx + (dy := py - y) * dy + (dz := pz - z) * dz) <= longest
-            ]
-            found.sort()
-            for _, point_id in found[bisect_right(found, done) :]:
+            keys = self._sort_keys(near, radius_m)
+            for _, point_id in keys[bisect_right(keys, last_key) :]:  # a smaller circle had those before
                 yield point_id
-            if len(found) == len(self._places):  # larger circles have no further ones
+            if len(keys) == len(self._places):  # larger circles have no further ones
                 return
-            if found:
-                done = max(done, found[-1])
+            if keys:
+                last_key = max(last_key, keys[-1])
+
+    def _sort_keys(self, near: Near, radius_m: float) -> list[tuple[float, str]]:
+        """Return the squared chord and the id of each point within a radius of the centre, nearest first."""
+        x, y, z = on_sphere(near.lat, near.lon)
+        longest = (2 * math.sin(min(math.pi, radius_m / EARTH_RADIUS_M) / 2)) ** 2
+        south = near.lat - _degrees(radius_m)
+        north = near.lat + _degrees(radius_m)
+        keys = []
+        for row, first, last in self._around(near, radius_m):
+            for _, lat, point_id, px, py, pz in row[first:last]:
+                if south <= lat <= north:
+                    # The same as ``squared_chord``, without a call for each point.
+                    dx = px - x
+                    dy = py - y
+                    dz = pz - z
+                    chord = dx * dx + dy * dy + dz * dz
+                    if chord <= longest:
+                        keys.append((chord, point_id))
+        return sorted(keys)
 
     def _radii(self, near: Near, done_m: float) -> Iterator[float]:
         """Yield the radii of growing circles, up to the radius of ``near``.
@@ -185,7 +199,10 @@ def squared_chord(near: Near, lat: float, lon: float) -> float:
     """Return a place's sort key by distance from the centre, exactly as computed by a search."""
     x, y, z = on_sphere(near.lat, near.lon)
     px, py, pz = on_sphere(lat, lon)
-    return (dx := px - x) * dx + (dy := py - y) * dy + (dz := pz - z) * dz
+    dx = px - x
+    dy = py - y
+    dz = pz - z
+    return dx * dx + dy * dy + dz * dz
 
 
 def box_around(near: Near) -> tuple[float, float, float, float]:

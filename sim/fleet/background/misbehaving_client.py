@@ -47,6 +47,10 @@ class MisbehavingClient(BackgroundClient):
         self._names = (f"nuisance-{number}" for number in count(1))
 
     def _act(self) -> _Process:
+        """Play one visit of random requests, some with a used idempotency key or an old version in ``If-Match``.
+
+        In the end, the visit's sessions are stopped, and its reservations cancelled.
+        """
         rng = self._rng
         visit = self._new_visit()
         granted: list[tuple[Step, str, PointVersion | None]] = []

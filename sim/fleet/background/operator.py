@@ -17,7 +17,7 @@ from sim.city.generated_points import place_in
 from sim.city.outages import Outage
 from sim.fleet.background.background_client import BackgroundClient
 from sim.fleet.client.fleet_client import FleetClient
-from sim.fleet.client.request_client import Identity
+from sim.fleet.client.request_client import NO_VEHICLE, Identity
 from sim.fleet.client.request_outcome import RequestOutcome
 from sim.records.history import Json
 
@@ -175,7 +175,7 @@ class Watcher:
         nodes = self._client.city.node_ids
         if per_hour <= 0 or len(nodes) < 2:
             return
-        reader = Identity(-1, "watcher", _VIEWS_PROCESS)
+        reader = Identity(NO_VEHICLE, "watcher", _VIEWS_PROCESS)
         while not client.closing.triggered:
             yield client.environment.timeout(rng.expovariate(per_hour / 3600)) | client.closing
             point_id = rng.choice(client.city.points).id
@@ -192,7 +192,7 @@ class Watcher:
         """
         client = self._client
         nodes = self._client.city.node_ids
-        reader = Identity(-1, "watcher", _POINTS_PROCESS)
+        reader = Identity(NO_VEHICLE, "watcher", _POINTS_PROCESS)
         while per_hour > 0 and not client.closing.triggered:
             yield client.environment.timeout(rng.expovariate(per_hour / 3600)) | client.closing
             change = client.next_change()

@@ -106,6 +106,7 @@ class StationDrivers:
         await asyncio.gather(*(self._use(connector) for connector in self._station.connectors.values()))
 
     async def _use(self, connector: Connector) -> None:
+        """Send one driver after the other to a connector until the run closes, and note whose each charge was."""
         while not self._closing.done():
             # a start by app that comes late must not find the next driver's vehicle
             await self.pause(max(_APP_S if self._uses_api else _CARD_S, self._settings.pause_s.draw(self._rng)))
@@ -139,8 +140,10 @@ class StationDrivers:
         return True
 
     async def _visit(self, connector: Connector, driver: StationDriver) -> None:
+        """Play one driver's visit to a connector, from the optional reservation to the unplugging."""
         rng = self._rng
         station = self._station
+        # 1. Some drivers reserve first.
         energy_wh = max(1, int(self._settings.energy_wh.draw(rng)))
         uses_app = self._uses_api and (driver.card is None or rng.random() < self._settings.app_share)
         reserves = self._uses_api and driver.party_app is None and rng.random() < self._settings.reserve_share
@@ -149,12 +152,14 @@ class StationDrivers:
             return await self._cancel(connector, driver, reserved)
         if reserved is not None and self._settings.idle_share > 0 and rng.random() < _DODGING_SHARE:
             return await self._dodge_no_show(connector, driver, reserved)
+        # 2. Draw the vehicle.
         power_w = rng.choice((3_700, 11_000, 22_000, 50_000))
         vehicle = Vehicle(max(20_000, 2 * energy_wh), rng.randint(5, 75), power_w)
         stays_idle = self._settings.idle_share > 0 and rng.random() < self._settings.idle_share
         if stays_idle:
             vehicle.soc_percent = rng.randint(*_NEARLY_FULL_PERCENT)
         self._describe(vehicle, connector, driver, energy_wh)
+        # 3. Start by app or by card.
         session: str | None = None
         if uses_app:
             session = await self._start_by_app(connector, driver, vehicle)
@@ -167,6 +172,7 @@ class StationDrivers:
             and Quirk.STARTS_WITH_ENERGY in station.model.quirks
         ):
             await self.pause(_RESISTED_STOP_S)
+        # 4. Charge, perhaps stand idle, and leave.
         if connector.transaction is not None:
             await self._charge(connector, vehicle, vehicle.capacity_wh if stays_idle else energy_wh)
         if connector.transaction is not None and stays_idle:

@@ -32,6 +32,8 @@ LONG_TIMEOUT_MS = 10_000
 
 ObservedVersion = tuple[int, int, int]
 """A point's version as a driver last saw it, and when: ``(epoch, seq, civil_ms)``."""
+NO_VEHICLE = -1
+"""The history's number for a client that is no vehicle, such as an operator or a reader."""
 
 
 @dataclass(slots=True)
@@ -39,6 +41,7 @@ class Identity:
     """A client in the history: the vehicle and its present process number."""
 
     vehicle: int
+    """The vehicle's number, or ``NO_VEHICLE``."""
     class_name: str
     process: int
     serial: int = 0
@@ -82,7 +85,7 @@ class SingleUseIdentities:
     def new(self) -> Identity:
         """Return an identity for one request."""
         self._process -= 1
-        return Identity(-1, self._class_name, self._process)
+        return Identity(NO_VEHICLE, self._class_name, self._process)
 
 
 class Bridge(Protocol):
@@ -336,6 +339,7 @@ class RequestClient:
             intended_ns = sent_ns
         else:
             self.lateness.add(sent_ns - intended_ns)
+        # 1. Record the invocation.
         # The records are built here, member by member: ``HistoryWriter.write`` would take twice as long.
         process = caller.process
         line: Json = {"index": 0, "time_ns": sent_ns, "process": process, "type": "invoke", "f": f, **invoke}
@@ -347,6 +351,7 @@ class RequestClient:
         if is_tidying:
             line["tidying"] = True
         self.history.append(line)
+        # 2. Await the response. The outcome is "ok", "fail" (no effect) or "info" (unknown), as in Jepsen.
         try:
             response = await answering
             outcome = read_response(response)
@@ -363,6 +368,7 @@ class RequestClient:
         self.counts[f"{f}.{outcome.kind}"] += 1
         if outcome.error:
             self.counts[f"error.{outcome.error}"] += 1
+        # 3. Record the completion.
         line = {"index": 0, "time_ns": self.bridge.elapsed_ns(), "process": process, "type": outcome.kind, "f": f}
         _add_completion(line, invoke, outcome, response)
         if self.on_disk and request and response and (on_disk := self.on_disk(request, response)):

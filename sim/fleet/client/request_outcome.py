@@ -105,11 +105,12 @@ def recorded_response(f: str, kind: str, body: Any, asked: Json) -> Json | None:
         return {"next_free_start_ms": body["next_free_start_ms"]} if body.get("next_free_start_ms") else None
     if f == "read" and asked.get("what") in _RECORDED_READS:
         return {name: body.get(name) for name in _RECORDED_READS[asked["what"]]}
-    if f == "read" and "items" not in body:
+    if f == "read" and "items" not in body:  # a single record
         shown = {"status": body.get("status"), "session_id": body.get("session_id")}
         if body.get("retired_ms") is not None:
             shown["retired_ms"] = body["retired_ms"]
         return shown | {name: body[name] for name in ("as_of_ms", "stale") if name in body}
+    # The rest are lists: of a driver's bookings, of all points in a circle, or of a search.
     items = body["items"]
     if asked.get("what") in ("reservations", "sessions"):
         ids = [item["id"] for item in items]

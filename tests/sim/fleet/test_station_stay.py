@@ -11,7 +11,7 @@ from nodes.util.documents import DocumentError
 from sim.city.battery import Battery, typical_curve
 from sim.city.charger.connector import Connector
 from sim.city.charger.energy import Vehicle
-from sim.fleet.station_stay import _cut, wait_for_bay
+from sim.fleet.station_stay import _curve_of_visit, wait_for_bay
 from sim.records.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
@@ -75,7 +75,7 @@ def test_vehicles_fare_as_without_stations(tmp_path: Path, ocpp: Any, kind: dict
 @pytest.mark.parametrize(("soc", "wanted_wh"), [(0.1, 5_000), (0.1, 30_000), (0.5, 25_000), (0.85, 2_000)])
 def test_the_wanted_part_of_a_battery_charges_as_the_whole_does(soc: float, wanted_wh: int) -> None:
     whole = Battery(50_000, soc, 100_000, typical_curve("CHADEMO", 50_000))
-    part = Battery(wanted_wh, 0, 100_000, _cut(whole, wanted_wh))
+    part = Battery(wanted_wh, 0, 100_000, _curve_of_visit(whole, wanted_wh))
     assert part.duration_s(60_000) == pytest.approx(whole.duration_s(60_000, wanted_wh))
 
 

@@ -255,5 +255,5 @@ def test_readings_that_the_model_leaves_out_change_no_bill(
     kind = {"stay_s": 36_000, "leaves_when_full": leaves_when_full}
     scenario = yard(tariff, kind, power={"limit_w": 10_000, "scheduler": "first_come"})
     revenue = without_nodes(scenario)[1]
-    monkeypatch.setattr("sim.fleet.charging_stay.Stay._readings_count", lambda *_: True)
+    monkeypatch.setattr("sim.fleet.charging_stay.Stay._readings_affect_bill", lambda *_: True)
     assert without_nodes(scenario)[1] == revenue
