@@ -395,11 +395,6 @@ def failures_of(report: Report) -> dict[str, str]:
     )
 
 
-def explanation_words(report: Report) -> str:
-    """Return the verdict's explanation for the page."""
-    return report.explanation
-
-
 def _kept_words(name: str, promise: Promise) -> str:
     """Describe a kept promise with its challenge: ``no charger was booked twice (58 races)``."""
     return PROMISES[name].kept + ("" if promise.challenge is None else f" ({promise.challenge.words})")
