@@ -1,15 +1,20 @@
-"""Typed client for the API's operations on points, reservations, sessions, trips and nodes."""
+"""Typed client for the API's operations on points, reservations, sessions, trips and nodes.
+
+The methods build their bodies themselves instead of using ``nodes.cluster.peers.http_encoding``. That module encodes
+commands that a node has checked and completed, whereas a client sends what the user has typed, for the node to judge.
+"""
 
 import asyncio
 import secrets
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Any
 
 from nodes.clients.company import visit_company
 from nodes.clients.errors import (
     ClientError,
     InvalidResponse,
+    MissingNode,
     NotFound,
     Problem,
     Refused,
@@ -33,6 +38,7 @@ from nodes.clients.objects import (
 )
 from nodes.domain.amounts import only_currency
 from nodes.domain.json_object import Json
+from nodes.requests.actions import StopWish
 
 _PAGE_SIZE = 500
 _ITEMS_MAX = 10_000
@@ -66,27 +72,6 @@ class PointFilters:
     def query(self) -> dict[str, str | int | float | bool | None]:
         """Return the filters as query parameters."""
         return {name: getattr(self, name) for name in self.__slots__}
-
-
-@dataclass(frozen=True, slots=True)
-class StopRequest:
-    """A requested stop of a trip: a window on one point, on the first available of several, or near a position."""
-
-    start_ms: int
-    end_ms: int
-    points: tuple[str, ...] = ()
-    near: Json | None = None
-
-    def body(self) -> Json:
-        """Return this stop of a trip as the JSON object that the API expects."""
-        window: Json = {"start_ms": self.start_ms, "end_ms": self.end_ms}
-        if self.near is not None:
-            return window | {"near": self.near}
-        return window | ({"point_id": self.points[0]} if len(self.points) == 1 else {"any_of": list(self.points)})
-
-    def moved(self, start_ms: int, end_ms: int) -> StopRequest:
-        """Return the stop with another window."""
-        return replace(self, start_ms=start_ms, end_ms=end_ms)
 
 
 @dataclass(slots=True)
@@ -291,7 +276,7 @@ class Network:
 
     async def plan_trip(
         self,
-        stops: Sequence[StopRequest],
+        stops: Sequence[StopWish],
         driver_id: str,
         *,
         coordinator: str | None = None,
@@ -457,7 +442,13 @@ class Network:
 
 def _missing_in(page: Any) -> dict[str, ClientError]:
     missing = read_items(UnavailableNode, {"items": page.get("missing", []) if isinstance(page, dict) else []})
-    return {missing_node.node: Unreachable(f"{missing_node.node}: {missing_node.detail}") for missing_node in missing}
+    return {entry.node: _error_of(entry) for entry in missing}
+
+
+def _error_of(missing: UnavailableNode) -> ClientError:
+    if missing.refusal:
+        return MissingNode(missing.node, "no_response", refusal=missing.refusal)
+    return Unreachable(f"{missing.node}: {missing.detail}")
 
 
 def read_items[T: ApiObject](kind: type[T], page: Any) -> list[T]:
