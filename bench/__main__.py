@@ -26,6 +26,7 @@ BENCHMARKS = {
     "charges": "lists and totals of 1.5 million charges by each filter, and reservations meanwhile (3 min)",
     "stalls": "how long each route and message holds the event loop, with its largest input, on a full node (8 min)",
     "fairness": "p99 of reservations beside each of four greedy callers, in CPU time of the event loop (3 min)",
+    "pages": "a browser's CPU time while 2,000 points change, and a first visit's size, beside the last release (5 min)",
     "stations": "OCPP messages a second, compared with a server that only answers; 1,000 stations (2 min)",
     "generator": "requests per CPU second of the load generator, beside Locust and k6 (1 min)",
     "crowds": "time to send 500 and 5,000 drivers, beside k6 and plain sockets; their cost in virtual time (7 min)",

@@ -81,6 +81,31 @@ def test_an_operator_finds_a_charge_corrects_it_and_exports_the_month(server: Pr
     page.get_by_text("No charges fit these filters.").wait_for()
 
 
+def test_a_correction_elsewhere_reaches_an_open_charge_and_a_bill_of_nothing_has_no_refund(
+    tmp_path: Path, user: BrowserUser
+) -> None:
+    server = node(tmp_path, "server1", {"farol": "Farol"})
+    try:
+        session = charge(server.url, "server1.farol", "Ana", 0)
+        page = user.open(server.url, f"/ui/#/operator/charges/{session['id']}")
+        page.get_by_role("button", name="Correct").click()
+        assert page.get_by_role("button", name="Refund").count() == 0
+        page.get_by_role("textbox", name="Driver", exact=True).fill("Anna")
+        page.get_by_label("Reason").fill("Wrong card")
+        page.keyboard.press("Enter")
+        page.get_by_text("There is no driver “Anna” yet.").wait_for()
+        page.keyboard.press("Escape")
+        page.get_by_text("There is no driver “Anna” yet.").wait_for(state="detached")
+        page.get_by_role("button", name="Cancel").click()
+
+        done(f"{server.url}/v1/bills/server1.b1/corrections", "POST", {"energy_wh": 1_000, "reason": "Meter"})
+        page.locator(".tile", has_text="R$1.89").wait_for()
+        page.get_by_role("button", name="Refund").wait_for()
+        page.close()
+    finally:
+        server.stop()
+
+
 def test_the_totals_per_driver_are_exported_with_staff_numbers(server: Process, user: BrowserUser) -> None:
     done(f"{server.url}/v1/contacts/Ana", "PATCH", {"staff_number": "4711"})
     page = user.open(server.url, "/ui/#/operator/charges?period=all&by=driver&driver=Ana&match=whole")

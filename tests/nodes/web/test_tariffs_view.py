@@ -11,7 +11,7 @@ from tests.nodes.charging_station import call, charge_without_a_point
 from tests.nodes.features.stations.signed_records import BOTH, KEY
 from tests.nodes.features.stations.stations import ago
 from tests.nodes.web.browser_user import BrowserUser, assert_accessible
-from tests.nodes.web.network import Process, done, node, point
+from tests.nodes.web.network import Process, ask, done, node, point
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -102,6 +102,15 @@ def test_a_driver_finds_a_price_and_a_receipt_in_three_taps_and_an_operator_refu
     page.emulate_media(media="screen")
     page.get_by_role("link", name="My charging").click()
     page.locator(".past-list", has_text="R$4.00").wait_for()
+
+
+def test_a_tariff_in_a_currency_without_points_says_so(server: Process, user: BrowserUser) -> None:
+    done(f"{server.url}/v1/tariffs/dollars", "PUT", {"currency": "USD", "energy": 0.3})
+    page = user.open(server.url, "/ui/#/operator/tariffs")
+    page.locator(".card", has_text="dollars").get_by_role("button", name="Where it applies").click()
+    page.get_by_role("dialog").get_by_text("No point of server1 has its prices in USD.").wait_for()
+    page.close()
+    assert ask(f"{server.url}/v1/tariffs/server1.dollars", "DELETE").status < 300
 
 
 def test_an_operator_writes_assigns_and_changes_tariffs(server: Process, user: BrowserUser) -> None:

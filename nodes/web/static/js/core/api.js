@@ -124,6 +124,9 @@ function reportMissing(data) {
 /** Return the node that, according to a problem's body, doesn't respond; null for any other problem. */
 export const silentNodeOf = (problem) => (problem?.node && NO_RESPONSE.test(problem.type) ? problem.node : null);
 
+/** Return why a node's data is missing, by a problem or an entry of `missing`. Its address may have a node of another cluster. */
+export const silenceOf = (problem) => (problem?.refusal ? "refuses_server" : "no_response");
+
 /** Return the data of a GET request; `values` are those of its query. */
 export const get = async (path, values = {}, options = {}) => (await call("GET", path + query(values), options)).data;
 

@@ -1,6 +1,6 @@
 // Requests to all nodes of the user's company, and the words for the nodes that such a request has missed.
 
-import { get } from "./api.js";
+import { get, silenceOf } from "./api.js";
 import { t } from "./i18n.js";
 import { identity, mayManage } from "./identity.js";
 import { missingError, missingText } from "./problems.js";
@@ -11,10 +11,11 @@ const GONE = { DEAD: "down", LEFT: "shut_down" };
 /** The problems with the status 403 that don't concern the token. */
 const ABOUT_THE_REQUEST = ["driver-blocked", "no-agreement"];
 
-function reasonOf(state, error) {
+function reasonOf({ state, reason_values: values }, error) {
+  if (values?.refusal) return silenceOf(values);
   if (state in GONE) return GONE[state];
   if ([401, 403].includes(error.status) && !ABOUT_THE_REQUEST.includes(error.kind)) return "token_refused";
-  return error.isPassing === false ? "refused" : "no_response";
+  return error.isPassing === false ? "refused" : silenceOf(error.body);
 }
 
 /**
@@ -29,11 +30,11 @@ export async function everywhere(ask, among = null) {
   /** @type {{status: string, value?: any, reason?: any}[]} */
   const outcomes = await Promise.allSettled(nodes.map(({ id, state }) => (state in GONE ? Promise.reject() : ask(id))));
   outcomes.forEach(({ status, value, reason: error }, at) => {
-    const { id: node, state, is_other_company: isForeign } = nodes[at];
+    const { id: node, is_other_company: isForeign } = nodes[at];
     if (status === "fulfilled") {
       result.answers.push(value);
       result.reached.push(node);
-    } else if (isNamed || !isForeign) result.missing.push({ node, reason: reasonOf(state, error), error });
+    } else if (isNamed || !isForeign) result.missing.push({ node, reason: reasonOf(nodes[at], error), error });
   });
   if (result.answers.length > 0) return result;
   const refusal = result.missing.find(({ error }) => error?.isPassing === false)?.error;

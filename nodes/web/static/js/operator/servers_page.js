@@ -23,7 +23,8 @@ export function View() {
 function ServerCard({ node }) {
   const { state, broker } = node;
   const title = h("h2", {}, joinFacts([node.company, node.id]));
-  const reason = tOrNull(`reason.${node.reason_code}`, { ...node.reason_values, detail: node.reason }) ?? node.reason;
+  const translated = tOrNull(`reason.${node.reason_code}`, { ...node.reason_values, detail: node.reason });
+  const reason = node.reason_values?.refusal ? t("servers.refusal", node.reason_values) : (translated ?? node.reason);
   const brokerTrouble = broker?.refused ?? (broker?.connected === false && "away");
   const overview = stack(
     h("div", { class: "line" }, title, tag(tOrNull(`node.${state}`) ?? state, KINDS[state])),

@@ -2,7 +2,7 @@
 
 import { h } from "preact";
 import { useId, useLayoutEffect, useState } from "preact/hooks";
-import { silentNodeOf } from "../api.js";
+import { silenceOf, silentNodeOf } from "../api.js";
 import { t } from "../i18n.js";
 import { addStyles } from "../page.js";
 import { explain, missingText, toastError } from "../problems.js";
@@ -85,13 +85,13 @@ export function statusNote(readings, nameOf = (node) => node) {
   const all = [readings].flat();
   const error = all.find((reading) => reading.error)?.error;
   const silentNode = silentNodeOf(error?.body);
-  const missing = silentNode ? [silentNode] : all.flatMap(({ data }) => data?.missing ?? []);
+  const missing = silentNode ? [error.body] : all.flatMap(({ data }) => data?.missing ?? []);
   const text = error && !silentNode ? explain(error) : lackText(missing, nameOf);
   return warningNote(h("p", {}, text), { role: "status", hidden: text === "" });
 }
 
 function lackText(missing, nameOf) {
-  const reasons = new Map(missing.map((entry) => [nameOf(entry.node ?? entry), entry.reason ?? "no_response"]));
+  const reasons = new Map(missing.map((entry) => [nameOf(entry.node ?? entry), entry.reason ?? silenceOf(entry)]));
   const named = [...reasons].map(([node, reason]) => ({ node, reason }));
   return named.length > 0 ? t("missing", { n: named.length, why: missingText(named) }) : "";
 }

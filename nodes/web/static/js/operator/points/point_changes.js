@@ -36,12 +36,13 @@ async function putBack(point) {
 
 /** Retire a point, once the operator has seen what that affects. */
 export async function retire(point) {
-  const content = () => stack(
-    point.session_id !== null && warningNote(h("p", {}, t("points.retire_charging"))),
-    h("p", {}, t("points.retire_reservations")),
-    h(ReservationList, { point }),
-    smallText(t("points.retire_station")),
-  );
+  const content = () =>
+    stack(
+      point.session_id !== null && warningNote(h("p", {}, t("points.retire_charging"))),
+      h("p", {}, t("points.retire_reservations")),
+      h(ReservationList, { point }),
+      smallText(t("points.retire_station")),
+    );
   if (await confirm(t("points.retire_ask", { name: point.name }), t("points.retire"), t("cancel"), content))
     changePoint(point, { retired: true });
 }
