@@ -107,7 +107,7 @@ def test_a_driver_finds_a_price_and_a_receipt_in_three_taps_and_an_operator_refu
 def test_a_tariff_in_a_currency_without_points_says_so(server: Process, user: BrowserUser) -> None:
     done(f"{server.url}/v1/tariffs/dollars", "PUT", {"currency": "USD", "energy": 0.3})
     page = user.open(server.url, "/ui/#/operator/tariffs")
-    page.locator(".card", has_text="dollars").get_by_role("button", name="Where it applies").click()
+    page.locator(".card", has_text="dollars").get_by_role("button", name="Assign").click()
     page.get_by_role("dialog").get_by_text("No point of server1 has its prices in USD.").wait_for()
     page.close()
     assert ask(f"{server.url}/v1/tariffs/server1.dollars", "DELETE").status < 300
