@@ -11,10 +11,9 @@ import { followPoints, onPoints, refreshPoints, searchFor } from "./core/point_s
 import { followResponses } from "./core/responses.js";
 import { onRedraw, redraw } from "./core/store.js";
 import { focusHeading, LazyView } from "./core/ui/lazy_view.js";
-import { legacyView } from "./core/ui/legacy.js";
-import { followBookings, onBookings } from "./driver/bookings.js";
-import { bookingsView } from "./driver/bookings_view.js";
-import { mapPage } from "./driver/points/map_page.js";
+import { followBookings } from "./driver/bookings.js";
+import { BookingsPage } from "./driver/bookings_view.js";
+import { MapPage } from "./driver/points/map_page.js";
 import { PageLayout } from "./page_layout.js";
 import { followRequests } from "./request_strip.js";
 import { readRoute } from "./route.js";
@@ -38,21 +37,12 @@ history.scrollRestoration = "manual"; // browsers would scroll before the view i
 
 const markedLink = () => MARKED_LINKS[route.view] ?? route.view;
 
-const BookingsPage = legacyView(bookingsView);
-const maps = {};
-const MapPage = legacyView((place) => {
-  maps[language()] ??= mapPage();
-  place.append(maps[language()].element);
-  maps[language()].show(route.view, route.id);
-  return () => maps[language()]?.show("", null);
-});
-
 function MainView() {
   const { view, ...props } = route;
-  if (MAP_VIEWS.includes(view)) return h(MapPage, { key: visit, view, visit, ...props });
+  if (MAP_VIEWS.includes(view)) return h(MapPage, { view, visit, ...props });
   if (view === "mine") return h(BookingsPage, { key: visit });
   const key = view === "operator" ? view : visit; // the operator's navigation stays while its pages change
-  return h(LazyView, { key, load: LAZY_VIEWS[view], visit, argument: view === "receipt" ? props.id : null, ...props });
+  return h(LazyView, { key, load: LAZY_VIEWS[view], visit, ...props });
 }
 
 function draw() {
@@ -96,7 +86,7 @@ await loadTexts("first_visit");
 addEventListener("hashchange", followAddress);
 onRedraw(draw);
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", redraw);
-for (const onChange of [onPoints, onBookings, onOutbox, onIdentity, onConnection, onBroker]) onChange(redraw);
+for (const onChange of [onPoints, onOutbox, onIdentity, onConnection, onBroker]) onChange(redraw);
 followResponses();
 showRoute();
 followPoints();

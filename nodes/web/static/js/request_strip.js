@@ -18,7 +18,7 @@ import {
   unconfirmedRequests,
 } from "./core/outbox.js";
 import { nameOfPoint, zoneAt } from "./core/point_store.js";
-import { explainFailure, explainUnconfirmed } from "./core/problems.js";
+import { explainDone, explainFailure, explainUnconfirmed } from "./core/problems.js";
 import { cancellationOf, describeRequest, kindOf, subjectOf, tripCancellations } from "./core/request_kinds.js";
 import { now } from "./core/server_time.js";
 import { redraw } from "./core/store.js";
@@ -75,7 +75,7 @@ function lineOf(request) {
 
 function newsOf(request) {
   if (isOpen(request)) return t("outbox.open");
-  if (request.state === "done") return t(request.answer?.status === "WAITING" ? "outbox.in_line" : "outbox.done");
+  if (request.state === "done") return explainDone(request);
   if (request.state === "refused" || request.state === "unsent") return explainFailure(request);
   if (!hasTakenEffect(request) || subjectOf(request) !== "booking") return explainUnconfirmed(request);
   const found = foundEffects.get(request.key);
@@ -106,6 +106,7 @@ async function cancelFound(request) {
     if (entry.state !== "done") return;
   }
   toast(t("reservation.CANCELED"));
+  foundEffects.set(request.key, []); // for the form that has sent the request
   dismiss(request);
   refreshBookings();
 }

@@ -1,24 +1,37 @@
 // A driver's tariff at a point, and what a charge will probably cost. Nodes calculate both; the page only remembers them.
 
 import { get, query } from "./api.js";
-import { setText } from "./dom.js";
 import { energy, money, rate } from "./format.js";
 import { language, t } from "./i18n.js";
 import { driver, identity, mayUse } from "./identity.js";
+import { useRead } from "./ui/hooks.js";
 
 const TYPICAL_WH = 40_000; // about 10 to 80 % of a car's battery
 const KEPT_MS = 120_000; // a driver's group may change without an event
 const FAILURE_KEPT_MS = 10_000;
-const answers = new Map();
+const answers = new Map(); // by key: {promise, value, untilMs}
 
 /** Return the promise of a response, which is null after a failure. Requests with the same key share it. */
 function remembered(key, path) {
-  if (!answers.has(key)) {
-    const answer = get(path, {}, { signsIn: false }).catch(() => null);
-    answer.then((data) => setTimeout(() => answers.delete(key), data === null ? FAILURE_KEPT_MS : KEPT_MS));
-    answers.set(key, answer);
+  if (!answers.has(key)) answers.set(key, { untilMs: 0 });
+  const answer = answers.get(key);
+  async function read() {
+    answer.untilMs = Infinity;
+    answer.value = await get(path, {}, { signsIn: false }).catch(() => null);
+    answer.untilMs = Date.now() + (answer.value === null ? FAILURE_KEPT_MS : KEPT_MS);
+    return answer.value;
   }
-  return answers.get(key);
+  if (answer.untilMs <= Date.now()) answer.promise = read();
+  return answer.promise;
+}
+
+/**
+ * Return a remembered response: undefined until it is read, and null after a failure. A falsy key reads nothing. The
+ * response outlasts its views, so that a list to which the user returns has its former height at once.
+ */
+function useRemembered(key, pathOf) {
+  useRead(key && ["remembered", key], () => remembered(key, pathOf()));
+  return answers.get(key)?.value;
 }
 
 function quotePath(point, values = {}) {
@@ -29,49 +42,50 @@ function quotePath(point, values = {}) {
 /** Resolve to a version of a tariff, or to null. */
 export const readTariff = (id) => remembered(id, `/v1/tariffs/${id}`);
 
-/** Show a text when it has arrived, unless another was asked for since. If `subject` has changed, show `meanwhile` until then. */
-export async function showWhenKnown(element, subject, meanwhile, promise) {
-  if (element.subject !== subject) setText(element, meanwhile);
-  Object.assign(element, { subject, promise });
-  const text = await promise;
-  if (element.promise === promise) setText(element, text);
-}
+/** Return a version of a tariff, as `useRemembered` does. */
+export const useTariff = (id) => useRemembered(id, () => `/v1/tariffs/${id}`);
 
-const offer = (point) => remembered(`${point.tariff_id} ${driver()}`, quotePath(point));
-
-/** Resolve to whether a point is known to have no station that measures its energy. */
-export async function lacksMeter(point) {
-  const quote = await remembered(`meter ${point.id}`, quotePath(point));
+/** Return whether a point is known to have no station that measures its energy. */
+export function useLacksMeter(point) {
+  const quote = useRemembered(mayUse(point) && `meter ${point.id}`, () => quotePath(point));
   return quote?.has_station === false;
 }
 
-/** Show this driver's present price per kWh at a point: the public one, or their group's. */
-export function showPrice(element, point) {
-  const publicPrice = money(point.price_per_kwh_minor, point.currency);
-  const quoted = Promise.resolve(point.tariff_id && mayUse(point) ? offer(point) : null);
-  const price = quoted.then((quote) => (quote?.group ? money(quote.price_per_kwh_minor, quote.currency) : publicPrice));
-  showWhenKnown(element, publicPrice, publicPrice, price);
-  return element;
+function useQuote(point) {
+  const isQuoted = point?.tariff_id && mayUse(point);
+  return useRemembered(isQuoted && `${point.tariff_id} ${driver()}`, () => quotePath(point));
 }
 
-/** Resolve to the line of the tariff that this driver would get at a point. */
-export async function offerLine(point) {
-  if (!point.tariff_id || !mayUse(point)) return bookedLine(point);
-  const quote = await offer(point);
-  if (quote === null) return t("tariff.away", { rate: rateOf(point) });
-  return quote.group === null
-    ? tariffLine(quote)
-    : t("tariff.of_group", { group: quote.group, line: tariffLine(quote) });
+/** Return this driver's present price per kWh at a point: the public one, or their group's. */
+export function usePrice(point) {
+  const quote = useQuote(point);
+  const { price_per_kwh_minor: minor, currency } = quote?.group ? quote : point;
+  return money(minor, currency);
 }
+
+/** Return the line of the tariff that this driver would get at a point; empty until both are known. */
+export function useOfferLine(point) {
+  const quote = useQuote(point);
+  const version = useTariff(point && !mayUse(point) && point.tariff_id);
+  if (point === undefined) return "";
+  const line = lineOf(point, mayUse(point) ? quote : version);
+  return quote?.group ? t("tariff.of_group", { group: quote.group, line }) : line;
+}
+
+/** Return the line of the tariff by which a reservation or a session is priced; empty until it is known. */
+export const useBookedLine = (booking) => lineOf(booking, useTariff(booking.tariff_id));
 
 /** Resolve to the line of the tariff by which a reservation or a session is priced. */
-export async function bookedLine(item) {
-  if (!item.tariff_id) return rateOf(item);
-  const version = await readTariff(item.tariff_id);
-  return version === null ? t("tariff.away", { rate: rateOf(item) }) : tariffLine(version);
-}
+export const bookedLine = async (booking) =>
+  lineOf(booking, booking.tariff_id && (await readTariff(booking.tariff_id)));
 
-const rateOf = (item) => rate(item.price_per_kwh_minor, item.currency);
+/** Return the line of a point or a booking. `tariff` is its tariff or quote, as `useRemembered` returns it. */
+function lineOf(item, tariff) {
+  const plainRate = rate(item.price_per_kwh_minor, item.currency);
+  if (!item.tariff_id) return plainRate;
+  if (tariff === undefined) return "";
+  return tariff === null ? t("tariff.away", { rate: plainRate }) : tariffLine(tariff);
+}
 
 /**
  * Resolve to the probable charge in a window, at the point's full power: `{currency, energy_wh, cost_minor,
@@ -93,23 +107,26 @@ export async function estimate(point, startMs, lengthMs, wantedWh = TYPICAL_WH) 
   return remembered(`${point.tariff_id} ${path}`, path);
 }
 
-/** Resolve to the sum of estimates as text; one sum for each currency. */
-export async function estimateText(...promises) {
-  const all = await Promise.all(promises);
-  if (all.includes(null)) return t("estimate.away");
-  const total = (name, quotes = all) => quotes.reduce((sum, each) => sum + each[name], 0);
-  const costs = (name) =>
-    [...new Set(all.map(({ currency }) => currency))]
-      .map((code) =>
-        money(
-          total(
-            name,
-            all.filter(({ currency }) => currency === code),
-          ),
-          code,
-        ),
-      )
-      .join(" + ");
+/**
+ * Return the `estimateText` of charges, each `{point, startMs, lengthMs, wantedWh}` as for `estimate`. A point may be
+ * undefined. Falsy charges read nothing.
+ */
+export function useEstimateText(charges) {
+  const termsOf = (point) => point && [point.id, point.tariff_id, point.price_per_kwh_minor, point.max_power_w];
+  const key = charges && ["estimate", driver(), charges.map(({ point, ...wish }) => [termsOf(point), wish])];
+  const estimateOf = ({ point, startMs, lengthMs, wantedWh }) =>
+    point ? estimate(point, startMs, lengthMs, wantedWh) : null;
+  const { data } = useRead(key, () => Promise.all(charges.map(estimateOf)));
+  return data === null ? "…" : estimateText(data);
+}
+
+/** Return the sum of estimates as text; one sum for each currency. */
+export function estimateText(estimates) {
+  if (estimates.includes(null)) return t("estimate.away");
+  const total = (name, some = estimates) => some.reduce((sum, each) => sum + each[name], 0);
+  const currencies = [...new Set(estimates.map(({ currency }) => currency))];
+  const inCurrency = (code) => estimates.filter(({ currency }) => currency === code);
+  const costs = (name) => currencies.map((code) => money(total(name, inCurrency(code)), code)).join(" + ");
   const probable = t("estimate.probable", { cost: costs("cost_minor"), energy: energy(total("energy_wh")) });
   return total("staying_cost_minor") > total("cost_minor")
     ? `${probable} ${t("estimate.staying", { cost: costs("staying_cost_minor") })}`

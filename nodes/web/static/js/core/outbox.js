@@ -162,8 +162,10 @@ async function attempt(entry, waits) {
       : call(entry.method, entry.path, options));
     const refusal = kind.refusal?.(data);
     if (refusal) throw refusal;
-    entry.answer = data;
-    const isUndecided = status === 202 && data?.status !== "WAITING"; // a place in line is final
+    const isUndecided = status === 202 && data?.status !== "WAITING" && !kind.finishesAlone; // a place in line is final
+    // A node answers a repetition with its first response, although the booking may have changed since.
+    const mayBeOutdated = mayHaveArrived && !isUndecided && kind.readAgain;
+    entry.answer = mayBeOutdated ? await kind.readAgain(data) : data;
     if (isUndecided) advance(entry, "deciding");
     else finish(entry, "done");
     return retryAfterMs(headers) ?? 1000;

@@ -1,25 +1,27 @@
 // Texts for errors of the API.
 
 import { Problem } from "./api.js";
+import { endText } from "./booking_end.js";
 import { setText } from "./dom.js";
 import { duration, joinWords, moment, windowText } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { foundEffects, hasTakenEffect } from "./outbox.js";
 import { zoneAt } from "./point_store.js";
-import { placeOf, subjectOf } from "./request_kinds.js";
+import { kindOf, placeOf, subjectOf } from "./request_kinds.js";
 import { toast } from "./toast.js";
 
 /**
  * Return an error as a sentence in the page's language; of an unknown problem type, the node's own text. `zone`: the time
- * zone of the point that it concerns.
+ * zone of the point that it concerns. `isChoosing`: the user is choosing a point, and may be advised to take another.
  */
-export function explain(error, zone) {
+export function explain(error, zone, isChoosing = false) {
   if (!(error instanceof Problem)) return t("problem.unreachable");
   const { body, kind } = error;
   const isForOperator = location.hash.startsWith("#/operator");
-  // This type's own text advises a driver to choose another point.
-  if (kind === "owner-unreachable" && body.node && isForOperator)
-    return missingError([{ node: body.node, reason: "no_response" }]).message;
+  if (kind === "owner-unreachable") {
+    if (body.node && isForOperator) return t("absent.try_later", { why: silenceText([body.node]) });
+    if (!isChoosing) return t("problem.no_answer"); // the type's own text advises another point
+  }
   const at =
     body.start_from_ms ??
     body.cancel_until_ms ??
@@ -67,11 +69,23 @@ export function showRefusal(error, byPath, rest) {
   return null;
 }
 
+/** Return the latest error of a request of the outbox as a sentence. */
+export const explainProblem = (entry) => explain(entry.problem, zoneAt(placeOf(entry)), kindOf(entry).choosesPoint);
+
+/** Return the outcome of a request of the outbox that is done. */
+export function explainDone(entry) {
+  const { kind, answer } = entry;
+  if (kind === "cancel_trip") return t(answer.status === "CANCELED" ? "trip.canceled" : "trip.cancel_later");
+  if (answer?.status === "WAITING") return t("outbox.in_line");
+  return (kindOf(entry).readAgain && endText(answer)) || t("outbox.done");
+}
+
 /** Return why a request of the outbox isn't done: it was refused, or it was stopped without a response. */
 export function explainFailure(entry) {
-  if (entry.state === "refused") return explain(entry.problem, zoneAt(placeOf(entry)));
+  if (entry.state === "refused") return explainProblem(entry);
   if (entry.state === "unconfirmed") return explainUnconfirmed(entry);
-  return joinWords([entry.problem && explain(entry.problem), t("outbox.unsent")]);
+  const effect = tOrNull(`outbox.unsent.${entry.kind}`) ?? t("outbox.unsent");
+  return joinWords([entry.problem && explainProblem(entry), effect]);
 }
 
 /** Return what is known about the outcome of a request without a response. */

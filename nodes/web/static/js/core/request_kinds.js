@@ -14,23 +14,31 @@ const CLOCK_ERROR_MS = 3_000; // of `now()` against a node's clock
  * `effects(entry)` resolves to what a request has brought about, and throws as `get` does while that can't be known.
  * `subject`: what these effects are, a `booking` or a `charge`.
  * `refusal(answer)` returns the problem that a successful response amounts to, or null.
+ * `readAgain(answer)` resolves to a successful response with its bookings as they are now, as far as they can be read.
+ * `choosesPoint`: the user has chosen the point, and could choose another.
+ * `finishesAlone`: the status 202 is final, because the node goes on until the work is done.
  * `isStepwise`: a failed attempt may have done a part of the work, whatever its response says.
  * `isIdempotent`: the request does no harm if it is executed twice.
  */
 const KINDS = {
-  reserve: { effects: newBookings, subject: "booking" },
+  reserve: { effects: newBookings, subject: "booking", readAgain: presentBooking, choosesPoint: true },
   book_for: { effects: newBookings, subject: "booking" },
-  weekly: { effects: newBookings, subject: "booking", isStepwise: true },
-  trip: { effects: newTrips, subject: "booking" },
-  move: { effects: movedReservations },
-  plug_in: { effects: newSessions, subject: "charge" },
-  start: { effects: newSessions, subject: "charge" },
+  weekly: { effects: newBookings, subject: "booking", readAgain: presentDays, choosesPoint: true, isStepwise: true },
+  trip: {
+    effects: newTrips,
+    subject: "booking",
+    readAgain: (trip) => withStops(trip, presentBooking),
+    choosesPoint: true,
+  },
+  move: { effects: movedReservations, readAgain: presentBooking },
+  plug_in: { effects: newSessions, subject: "charge", readAgain: presentSession, choosesPoint: true },
+  start: { effects: newSessions, subject: "charge", readAgain: presentSession },
   stop: { effects: stoppedSessions },
   relocate: { effects: relocated },
   needs: { isIdempotent: true },
   change: { effects: changedPoints, isIdempotent: true },
   cancel: { effects: cancelled, refusal: movedMeanwhile },
-  cancel_trip: { effects: cancelled },
+  cancel_trip: { effects: cancelledTrip, finishesAlone: true },
   leave: { effects: cancelled },
 };
 
@@ -60,6 +68,22 @@ export function describeRequest(entry) {
     startMs && endMs && windowText(startMs, endMs, zoneOf(point)),
   ]);
 }
+
+function presentBooking(booking) {
+  return get(pathOf(booking)).catch(() => booking);
+}
+
+function presentSession(session) {
+  return get(`/v1/sessions/${session.id}`).catch(() => session);
+}
+
+async function presentDays({ items }) {
+  const presentDay = async (day) => (day.status < 300 ? { ...day, body: await presentBooking(day.body) } : day);
+  return { items: await Promise.all(items.map(presentDay)) };
+}
+
+/** Resolve to a trip with the stops that `read(stop)` gets from their owners. The coordinator knows no later changes. */
+const withStops = async (trip, read) => ({ ...trip, stops: await Promise.all(trip.stops.map(read)) });
 
 /** Read the driver's bookings of one collection from the node that carries out a request. */
 async function listed(collection, entry, filter = {}) {
@@ -107,11 +131,7 @@ async function newTrips(entry) {
   if (trips.some(({ status }) => status === "PENDING")) throw new Unreachable("a trip is not decided yet");
   const route = (stops) => stops.map((stop) => `${stop.point_id} ${stop.end_ms}`).join();
   const found = trips.filter(({ status, stops }) => status === "CONFIRMED" && route(stops) === route(entry.body.stops));
-  const withOwnersStops = async (trip) => ({
-    ...trip,
-    stops: await Promise.all(trip.stops.map((stop) => get(pathOf(stop)))),
-  });
-  return Promise.all(found.map(withOwnersStops)); // the coordinator knows no stop's present version
+  return Promise.all(found.map((trip) => withStops(trip, (stop) => get(pathOf(stop)))));
 }
 
 async function movedReservations(entry) {
@@ -136,6 +156,13 @@ async function stoppedSessions({ path }) {
 async function cancelled({ path }) {
   const booking = await get(path.split("?")[0]);
   return booking.status === "CANCELED" && booking.reason !== "relocated" ? [booking] : [];
+}
+
+/** A trip counts as cancelled only when all owners have responded. Until then, nothing shows whether that has begun. */
+async function cancelledTrip(entry) {
+  const found = await cancelled(entry);
+  if (found.length === 0) throw new Unreachable("the trip's cancellation may be under way");
+  return found;
 }
 
 async function relocated({ path }) {

@@ -1,12 +1,14 @@
-// Store of the driver's reservations, waiting entries and charging sessions. They are read from the nodes, so that all
+// The driver's reservations, waiting entries and charging sessions in the store. They are read from the nodes, so that all
 // of a driver's devices show the same. The browser stores only the ids of waiting entries, since nodes list no ended ones.
 
-import { get, missingNodes, Problem } from "../core/api.js";
-import { emitter } from "../core/emitter.js";
+import { get, missingNodes } from "../core/api.js";
+import { isOver } from "../core/booking_end.js";
 import { onEvent, onReconnect, watchDriver, watchPoints } from "../core/event_stream.js";
 import { driver, onIdentity } from "../core/identity.js";
 import { onMissingNode } from "../core/missing_nodes.js";
+import { onOutbox } from "../core/outbox.js";
 import { now } from "../core/server_time.js";
+import { redraw, store } from "../core/store.js";
 import { keepOwn, recallOwn } from "../core/user_data.js";
 
 const OPEN_MAX = 500;
@@ -16,98 +18,88 @@ const DEBOUNCE_MS = 200; // one change often causes several events
 const INTERVAL_PENDING_MS = 1_000; // while a trip is being decided
 const INTERVAL_WAITING_MS = 15_000; // positions in line change without an event
 const INTERVAL_MS = 60_000; // no event tells of a booking that was made through another node, or with a card
-const PATHS = {
-  reservations: "/v1/reservations",
-  sessions: "/v1/sessions",
-  waiting: "/v1/waiting",
+const KINDS = ["reservations", "sessions", "waiting"];
+const LISTS = {
+  open: {
+    reservations: { active: true, limit: OPEN_MAX },
+    sessions: { active: true, limit: OPEN_MAX },
+    waiting: { limit: OPEN_MAX },
+  },
+  past: {
+    reservations: { active: false, limit: PAST_MAX },
+    sessions: { active: false, limit: PAST_MAX },
+  },
 };
-const OPEN_LISTS = [
-  ["reservations", { active: true, limit: OPEN_MAX }],
-  ["sessions", { active: true, limit: OPEN_MAX }],
-  ["waiting", { limit: OPEN_MAX }],
-];
-const PAST_LISTS = [
-  ["reservations", { active: false, limit: PAST_MAX }],
-  ["sessions", { active: false, limit: PAST_MAX }],
-];
-const ENDED = ["FULFILLED", "CANCELED", "NO_SHOW", "REJECTED", "COMPLETED", "INVALID", "BOOKED", "EXPIRED"];
+/** The kinds of requests whose response is a session, and those whose response is a reservation or a waiting entry. */
+const SESSION_REQUESTS = ["plug_in", "start", "stop", "meter", "needs"];
+const RESERVATION_REQUESTS = ["reserve", "move", "cancel", "leave"];
 
-const changed = emitter();
-let store = emptyStore("");
 let scheduled = null; // {atMs, timer} of the next read
 let readMs = 0; // time of the last read
 
-function emptyStore(driverId) {
-  return { driverId, reservations: {}, sessions: {}, waiting: {}, missing: [], isRead: false };
+/** Return the driver's part of the store, emptied if the driver has changed. A read fills the part for which it began. */
+function own() {
+  if (store.bookings?.driverId !== driver()) {
+    const unread = () => ({ isComplete: false, missing: [] });
+    store.bookings = {
+      driverId: driver(),
+      reservations: {},
+      sessions: {},
+      waiting: {},
+      open: unread(),
+      past: unread(),
+    };
+  }
+  return store.bookings;
 }
-
-/** Return the store, emptied if the driver has changed. Responses to requests of another driver's store are dropped. */
-function currentStore() {
-  if (store.driverId !== driver()) store = emptyStore(driver());
-  return store;
-}
-
-/** Call `listener` when any booking has changed. */
-export const onBookings = changed.subscribe;
 
 /** Return the driver's bookings of a kind (`reservations`, `waiting` or `sessions`), newest first. */
-export const bookings = (kind) => Object.values(currentStore()[kind]).sort((a, b) => startOf(b) - startOf(a));
+export const bookings = (kind) => Object.values(own()[kind]).sort((a, b) => startOf(b) - startOf(a));
 
 const startOf = (item) => item.start_ms ?? item.started_ms ?? item.created_ms;
 
+/** Return the stored version of a reservation or waiting entry that a response had; without one, the response's. */
+export const asStored = (booking) => own().reservations[booking.id] ?? own().waiting[booking.id] ?? booking;
+
 /** Return the nodes that did not answer, so that their bookings are missing. */
-export const unavailableNodes = () => currentStore().missing;
+export const unavailableNodes = () => [...new Set([...own().open.missing, ...own().past.missing])].sort();
 
-/** Whether the store is known to have all of the driver's open bookings. */
-export const areBookingsComplete = () => driver() === "" || (currentStore().isRead && store.missing.length === 0);
-
-/** Whether a booking has ended. */
-export const isOver = (item) => ENDED.includes(item.status);
+/** Whether the store is known to have all of the driver's `open` bookings, or the latest `past` ones. */
+export const areBookingsComplete = (part = "open") => driver() === "" || own()[part].isComplete;
 
 /** Return the driver's entries that still wait. */
 export const waitingEntries = () => bookings("waiting").filter((entry) => !isOver(entry));
 
-/** Store a booking that a request has returned. */
-export function storeBooking(kind, item) {
-  currentStore();
-  insert(kind, item);
-  changed.emit();
-}
+const versionOf = (item) => item?.version ?? item?.witness?.[1];
 
+/** Store a booking of the driver's, unless a newer version is known: a response may be late, or a repeated one. */
 function insert(kind, item) {
-  if (item.driver_id !== store.driverId) return;
-  const isOvertaken = item.version && item.version < store[kind][item.id]?.version; // read before a change, and came after it
-  if (isOvertaken) return;
-  store[kind][item.id] = item;
+  if (item.driver_id !== driver() || versionOf(item) < versionOf(own()[kind][item.id])) return;
+  own()[kind][item.id] = item;
   if (kind !== "waiting") return;
   const hasJustExpired = item.status === "EXPIRED" && now() < item.ended_ms + EXPIRED_SHOWN_MS;
   const otherIds = recallOwn("waiting", []).filter((id) => id !== item.id);
   keepOwn("waiting", !isOver(item) || hasJustExpired ? [item.id, ...otherIds].slice(0, PAST_MAX) : otherIds);
 }
 
-/** Start to update the store by events. */
+/** Draw the page with the changed bookings, and go on following them. */
+function announce() {
+  redraw();
+  watchPoints("bookings", openPoints());
+  const isPending = bookings("reservations").some(({ status }) => status === "PENDING");
+  schedule(isPending ? INTERVAL_PENDING_MS : INTERVAL_MS);
+  if (waitingEntries().length > 0) schedule(INTERVAL_WAITING_MS);
+}
+
+/** Start to update the store by events, and by the responses to the driver's requests. */
 export function followBookings() {
-  onEvent(({ type, subject, data: { data: news } }) => {
-    const { reservations, sessions } = currentStore();
-    const changes = [...(news?.reservations ?? []), ...(news?.sessions ?? [])].map(({ id }) => id);
-    const ids = [subject, news?.reservation_id, news?.session_id, ...changes];
-    const isKnown = ids.some((id) => id in reservations || id in sessions);
-    const isAtKnownPoint = news?.truncated && openPoints().includes(subject); // the event names only some changes
-    if (type === "bookings.changed" || isKnown || isAtKnownPoint) schedule(0);
-    if (type === "reservation.reserved" && waitingEntries().length > 0) schedule(INTERVAL_PENDING_MS);
-    readCompletedBills(news);
-  });
-  onBookings(() => {
-    watchPoints("bookings", openPoints());
-    const isPending = Object.values(store.reservations).some(({ status }) => status === "PENDING");
-    schedule(isPending ? INTERVAL_PENDING_MS : INTERVAL_MS);
-    if (waitingEntries().length > 0) schedule(INTERVAL_WAITING_MS);
-  });
+  onEvent(handleEvent);
+  onOutbox(takeAnswer);
   addEventListener("focus", () => schedule(INTERVAL_PENDING_MS));
   onReconnect(readOpen);
   onMissingNode(() => {
-    store.isRead = false;
-    changed.emit();
+    own().open.isComplete = false;
+    announce();
     schedule(0);
   });
   watchDriver(driver());
@@ -116,37 +108,47 @@ export function followBookings() {
   document.addEventListener("visibilitychange", () => document.hidden || readOpen());
 }
 
+function handleEvent({ type, subject, data: { data: news } }) {
+  const { reservations, sessions } = own();
+  const changes = [...(news?.reservations ?? []), ...(news?.sessions ?? [])].map(({ id }) => id);
+  const ids = [subject, news?.reservation_id, news?.session_id, ...changes];
+  const isKnown = ids.some((id) => id in reservations || id in sessions);
+  const isAtKnownPoint = news?.truncated && openPoints().includes(subject); // the event names only some changes
+  if (type === "bookings.changed" || isKnown || isAtKnownPoint) schedule(0);
+  if (type === "reservation.reserved" && waitingEntries().length > 0) schedule(INTERVAL_PENDING_MS);
+  for (const change of news?.sessions ?? [news ?? {}]) readIfCompleted(change);
+}
+
+/** Store the booking with which a node has answered a request. The other bookings that it has changed are read soon. */
+function takeAnswer({ kind, state, answer, before }) {
+  if (state !== "done") return;
+  if (SESSION_REQUESTS.includes(kind)) insert("sessions", answer);
+  if (RESERVATION_REQUESTS.includes(kind)) insert("position" in answer ? "waiting" : "reservations", answer);
+  if (kind === "move" && answer.id !== before.id)
+    insert("reservations", { ...before, status: "CANCELED", reason: "relocated" });
+  announce();
+  schedule(0);
+}
+
 /** Return the points of the bookings that may still change. */
 function openPoints() {
-  const items = [store.reservations, store.sessions].flatMap(Object.values);
+  const items = [...bookings("reservations"), ...bookings("sessions")];
   return items.filter((item) => !isOver(item) || item.stop_pending).map((item) => item.point_id);
 }
 
-/** Read the ended sessions that an event changes: the charger's last reading, or its stop, came after their end. */
-async function readCompletedBills(news) {
-  const { sessions } = currentStore();
-  const changes = (news?.sessions ?? [news ?? {}]).map((each) => [
-    sessions[each.id ?? each.session_id],
-    each.energy_wh,
-  ]);
-  const completed = changes.filter(
-    ([item, energyWh]) =>
-      item !== undefined &&
-      isOver(item) &&
-      energyWh !== undefined &&
-      (item.stop_pending || energyWh !== item.energy_wh),
-  );
-  if (completed.length === 0) return;
-  await Promise.allSettled(completed.map(([item]) => readOne("sessions", item)));
-  changed.emit();
+/** Read an ended session that an event changes: the charger's last reading, or its stop, came after the end. */
+function readIfCompleted({ id, session_id: sessionId, energy_wh: energyWh }) {
+  const session = own().sessions[id ?? sessionId];
+  if (session === undefined || !isOver(session) || energyWh === undefined) return;
+  if (session.stop_pending || energyWh !== session.energy_wh) readOne("sessions", session.id).then(announce);
 }
 
 /** Read all bookings again. */
 export async function refreshBookings() {
-  await Promise.allSettled([readOpen(), readLists(PAST_LISTS)]);
-  const endedIds = recallOwn("waiting", []).filter((id) => !(id in store.waiting));
-  await Promise.allSettled(endedIds.map((id) => readOne("waiting", { id })));
-  changed.emit();
+  await Promise.all([readOpen(), readLists("past")]);
+  const endedIds = recallOwn("waiting", []).filter((id) => !(id in own().waiting));
+  await Promise.all(endedIds.map((id) => readOne("waiting", id)));
+  announce();
 }
 
 /** Schedule a read of the open bookings, at least `intervalMs` after the last one. */
@@ -163,48 +165,42 @@ async function readOpen() {
   clearTimeout(scheduled?.timer);
   scheduled = null;
   readMs = Date.now();
-  const before = currentStore();
-  const listed = await readLists(OPEN_LISTS);
-  if (store !== before) return;
-  const hasEnded = (item) => !isOver(item) && !listed.has(item.id);
-  const reads = Object.keys(PATHS).flatMap((kind) =>
-    Object.values(store[kind])
+  const stored = own();
+  const listedIds = await readLists("open");
+  if (stored !== own()) return;
+  const hasEnded = (item) => !isOver(item) && !listedIds.has(item.id);
+  const reads = KINDS.flatMap((kind) =>
+    bookings(kind)
       .filter(hasEnded)
-      .map((item) => readOne(kind, item)),
+      .map(({ id }) => readOne(kind, id)),
   );
-  await Promise.allSettled(reads);
-  changed.emit();
+  const hasNodeReturned = stored.past.missing.some((node) => !stored.open.missing.includes(node));
+  await Promise.all([...reads, hasNodeReturned && readLists("past")]);
+  announce();
 }
 
-/** Read lists of bookings into the store. Returns the ids. */
-async function readLists(lists) {
-  const before = store;
-  const ids = new Set();
-  if (before.driverId === "") return ids;
-  const results = await Promise.allSettled(
-    lists.map(async ([kind, more]) => [kind, await get(PATHS[kind], { driver_id: before.driverId, ...more })]),
-  );
-  if (store !== before) return ids;
-  const pages = results.filter((result) => result.status === "fulfilled").map(({ value }) => value);
-  for (const [kind, { items }] of pages) {
-    for (const item of items) {
-      insert(kind, item);
-      ids.add(item.id);
-    }
+/** Read the lists of the `open` or the `past` bookings into the store. Resolves to the ids. */
+async function readLists(part) {
+  const stored = own();
+  if (stored.driverId === "") return new Set();
+  async function readList([kind, filter]) {
+    const page = await get(`/v1/${kind}`, { driver_id: stored.driverId, ...filter }).catch(() => null);
+    return page && { kind, ...page };
   }
-  if (pages.length > 0) store.missing = [...new Set(pages.flatMap(([, page]) => missingNodes(page)))].sort();
-  if (lists === OPEN_LISTS) store.isRead = pages.length === lists.length;
-  changed.emit();
-  return ids;
+  const results = await Promise.all(Object.entries(LISTS[part]).map(readList));
+  const pages = results.filter((page) => page !== null);
+  for (const { kind, items } of pages) for (const item of items) insert(kind, item);
+  if (pages.length > 0) stored[part].missing = pages.flatMap(missingNodes);
+  stored[part].isComplete = pages.length === results.length && stored[part].missing.length === 0;
+  announce();
+  return new Set(pages.flatMap(({ items }) => items.map(({ id }) => id)));
 }
 
-async function readOne(kind, item) {
-  const before = store;
+/** Read one booking into the store. After a failure, the stored version stays. */
+async function readOne(kind, id) {
   try {
-    const current = await get(`${PATHS[kind]}/${item.id}`);
-    if (store === before) insert(kind, current);
+    insert(kind, await get(`/v1/${kind}/${id}`));
   } catch (error) {
-    if (!(error instanceof Problem) || error.status !== 404) throw error;
-    delete before[kind][item.id];
+    if (error.status === 404) delete own()[kind][id];
   }
 }

@@ -1,9 +1,9 @@
 // The question before a request that may book a dearer point than the point whose price the form shows.
 
-import { confirm } from "../core/dialog.js";
 import { estimate, estimateText } from "../core/estimate.js";
 import { t } from "../core/i18n.js";
 import { isUnusable } from "../core/point_facts.js";
+import { confirm } from "../core/ui/dialog.js";
 import { pointsLike } from "./site_calendar.js";
 
 /** Return one point for each other price among the points like `point`. */
@@ -21,7 +21,7 @@ export async function acceptsAnyPoint(point, startMs, lengthMs, wantedWh, onAgre
   const costOf = (quote) => quote?.cost_minor ?? Number.MAX_SAFE_INTEGER; // an unknown price may be the highest
   const [dearest] = quotes.sort((a, b) => costOf(b) - costOf(a));
   if (dearest === undefined || costOf(dearest) <= (shown?.cost_minor ?? 0)) return true;
-  const question = t("place.dearer", { site: point.site_name, name: point.name, cost: await estimateText(dearest) });
+  const question = t("place.dearer", { site: point.site_name, name: point.name, cost: estimateText([dearest]) });
   const agrees = await confirm(question, t("place.dearer_yes"));
   if (agrees) onAgreed();
   return agrees;

@@ -1,32 +1,22 @@
 // Select for how long a point is reserved.
 
-import { h, setChildren } from "../core/dom.js";
+import { h } from "preact";
 import { duration } from "../core/format.js";
+import { optionsOf } from "../core/ui/elements.js";
 
 const MINUTE_MS = 60_000;
 const LENGTHS_MIN = [15, 30, 45, 60, 90, 120, 180, 240, 360, 480, 720];
 
 /** Return the length that a point's terms allow and that is nearest to `ms`. */
-export const allowedLength = (ms, { min_window_s: leastS, max_window_s: mostS }) =>
+export const allowedLength = (ms, { min_window_s: leastS = 0, max_window_s: mostS = Infinity } = {}) =>
   Math.min(Math.max(ms, leastS * 1000), mostS * 1000);
 
-/** Return `{select, show, ms}`. `show(ms, terms)` selects a length, and offers those that a point's terms allow. */
-export function lengthSelect(props) {
-  const select = h("select", props);
-  return {
-    select,
-    show(ms, { min_window_s: leastS = 0, max_window_s: mostS = Infinity } = {}) {
-      const present = Math.round(ms / MINUTE_MS);
-      const allowed = LENGTHS_MIN.filter((minutes) => minutes * 60 >= leastS && minutes * 60 <= mostS);
-      const offered = [...new Set([...allowed, present])].sort((a, b) => a - b);
-      if (offered.join() !== [...select.options].map(({ value }) => value).join()) {
-        setChildren(
-          select,
-          offered.map((minutes) => h("option", { value: minutes }, duration(minutes * MINUTE_MS))),
-        );
-      }
-      select.value = String(present);
-    },
-    ms: () => Number(select.value) * MINUTE_MS,
-  };
+/** The select, which shows `ms`, and offers the lengths that a point's `terms` allow. Other props are the select's. */
+export function LengthSelect({ ms, terms, onPick, ...props }) {
+  const present = Math.round(ms / MINUTE_MS);
+  const allowed = LENGTHS_MIN.filter((minutes) => allowedLength(minutes * MINUTE_MS, terms) === minutes * MINUTE_MS);
+  const offered = [...new Set([...allowed, present])].sort((a, b) => a - b);
+  const options = optionsOf(offered.map((minutes) => [minutes, duration(minutes * MINUTE_MS)]));
+  const onInput = ({ target }) => onPick(target.value * MINUTE_MS);
+  return h("select", { value: String(present), onInput, ...props }, options);
 }

@@ -1,12 +1,13 @@
 // The driver's mail address, and the kinds of mail that they want.
 
-import { get } from "../core/api.js";
+import { h } from "preact";
+import { useState } from "preact/hooks";
 import { contactPath, saveContact } from "../core/contacts.js";
-import { elementsOf, h, setChildren, softText } from "../core/dom.js";
-import { formField } from "../core/form_field.js";
 import { t } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
 import { toastError } from "../core/problems.js";
+import { labelled, softText } from "../core/ui/elements.js";
+import { useGet, useOnChange } from "../core/ui/hooks.js";
 
 const KINDS = [
   "booked",
@@ -24,35 +25,44 @@ const KINDS = [
   "blocked",
 ];
 
-/** Fill a section with the driver's choices. It stays hidden unless the page's node sends mail. */
-export async function showMailChoices(section) {
-  const driverId = driver();
-  section.hidden = true;
-  const contact = driverId && (await get(contactPath(driverId)).catch(() => null));
-  if (!contact?.has_mail || driverId !== driver()) return;
-  const boxes = KINDS.map((kind) =>
-    formField({
-      id: `mail-${kind}`,
-      label: t(`mail.kind.${kind}`),
-      type: "checkbox",
-      checked: !contact.muted.includes(kind),
-    }),
+/** The section with the driver's choices, if the page's node sends mail. */
+export function MailChoices() {
+  const { data: contact, refresh } = useGet(driver() && contactPath(driver()), {}, null);
+  if (!contact?.has_mail) return null;
+  return h(
+    "section",
+    { class: "mail" },
+    h("h2", {}, t("mail.title")),
+    softText(contact.email ? t("mail.to", { email: contact.email }) : t("mail.ask_operator")),
+    contact.email && h(MailKinds, { muted: contact.muted, refresh }),
   );
-  const choices = h("fieldset", { class: "choices", onchange: save, hidden: !contact.email }, elementsOf(boxes));
+}
 
-  async function save({ target }) {
-    choices.disabled = true; // two requests at once could arrive in either order
-    try {
-      await saveContact(driverId, { muted: KINDS.filter((_, index) => !boxes[index].input.checked) });
-    } catch (error) {
-      target.checked = !target.checked;
-      toastError(error);
-    }
-    choices.disabled = false;
-    target.focus();
+/** A checkbox for each kind. All are disabled while a change is saved, because two requests could arrive in either order. */
+function MailKinds({ muted, refresh }) {
+  const [change, setChange] = useState(null); // {kind, checkbox, isWanted, isSaving} of the last press
+  useOnChange(change, () => change.isSaving || change.checkbox.focus());
+  const isBeingToggled = (kind) => change?.isSaving && change.kind === kind;
+
+  async function toggle(kind, checkbox) {
+    const isMuted = (other) => (other === kind ? !checkbox.checked : muted.includes(other));
+    const body = { muted: KINDS.filter(isMuted) };
+    setChange({ kind, checkbox, isSaving: true, isWanted: checkbox.checked });
+    await saveContact(driver(), body).catch(toastError);
+    await refresh();
+    setChange({ kind, checkbox, isSaving: false });
   }
 
-  const address = contact.email ? t("mail.to", { email: contact.email }) : t("mail.ask_operator");
-  setChildren(section, h("h2", {}, t("mail.title")), softText(address), choices);
-  section.hidden = false;
+  function field(kind) {
+    const checked = isBeingToggled(kind) ? change.isWanted : !muted.includes(kind);
+    const input = h("input", {
+      id: `mail-${kind}`,
+      type: "checkbox",
+      checked,
+      onChange: ({ target }) => toggle(kind, target),
+    });
+    return h("div", { class: "field" }, labelled(t(`mail.kind.${kind}`), input));
+  }
+
+  return h("fieldset", { class: "choices", disabled: change?.isSaving }, KINDS.map(field));
 }

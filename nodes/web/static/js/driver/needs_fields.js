@@ -1,57 +1,57 @@
 // A driver's departure and energy, by which a site shares its power. Both are optional.
 
+import { h } from "preact";
 import { readEnergy, writeEnergy } from "../core/amounts.js";
-import { h, labelled, smallText, stack } from "../core/dom.js";
-import { formField, optional } from "../core/form_field.js";
 import { energy, joinFacts, moment } from "../core/format.js";
 import { t } from "../core/i18n.js";
-import { timeInput } from "./time_input.js";
+import { labelled, smallText, stack } from "../core/ui/elements.js";
+import { Field, optional, useForm } from "../core/ui/form.js";
+import { useOnChange } from "../core/ui/hooks.js";
+import { useTimeInput } from "./time_input.js";
 
-/** Return `{element, wantedWh, show, read}`. `read()` returns the members for a request, or null after showing an error. `more` follows the fields. */
-export function needsFields(id, ...more) {
-  let departureMs = null;
-  const departure = timeInput({
-    type: "datetime-local",
+function inputsOf({ departure_ms: departureMs = null, wanted_wh: wantedWh = undefined }) {
+  return { departureMs, wantedWh: wantedWh ?? undefined, wanted: wantedWh ? writeEnergy(wantedWh) : "" };
+}
+
+/**
+ * Return `{fields, wantedWh, read, clear}`. The fields show what the driver has `stated` for a session, until they type
+ * something else. `fields(...more)` returns the element. `wantedWh` is the energy that was last entered in full. `read()`
+ * returns the members for a request, or null after showing an error.
+ */
+export function useNeeds(id, zone, stated = {}) {
+  const form = useForm(id, inputsOf(stated));
+  useOnChange(`${stated.departure_ms} ${stated.wanted_wh}`, () => form.set(inputsOf(stated)));
+  const setDeparture = (departureMs) => form.set({ departureMs });
+  const departure = useTimeInput({
     id: `${id}-departure`,
+    ms: form.values.departureMs,
+    zone,
     required: false,
-    onPick: (ms) => (departureMs = ms),
+    onPick: setDeparture,
+    onClear: setDeparture,
+    onInvalid: ({ target }) => target.closest("details").setAttribute("open", ""),
   });
-  const wanted = formField({
-    id: `${id}-wanted`,
+  const wanted = h(Field, {
+    form,
+    name: "wanted",
     label: t("needs.energy"),
     check: optional(readEnergy),
     inputmode: "decimal",
+    onChange: ({ target }) => form.set({ wantedWh: readEnergy(target.value).value }),
   });
-  const element = h(
-    "details",
-    { class: "needs" },
-    h("summary", {}, t("needs.title")),
-    stack(
-      smallText(t("needs.why")),
-      h("div", { class: "wire" }, labelled(t("needs.departure"), departure.input), wanted.element),
-      departure.note,
-      more,
-    ),
-  );
-  departure.input.addEventListener("invalid", () => (element.open = true));
 
-  return {
-    element,
-    wantedWh: () => readEnergy(wanted.input.value).value,
-    show({ departure_ms: ms = null, wanted_wh: wh = null }, zone) {
-      departureMs = ms;
-      departure.show(ms, zone);
-      wanted.fill(wh === null ? "" : writeEnergy(wh));
-    },
-    read() {
-      if (!departure.input.reportValidity()) return null;
-      const { value, flaw } = wanted.read();
-      if (flaw === undefined)
-        return { departure_ms: departure.input.value === "" ? undefined : departureMs, wanted_wh: value };
-      wanted.reveal();
-      return null;
-    },
-  };
+  function fields(...more) {
+    const inputs = h("div", { class: "wire" }, labelled(t("needs.departure"), departure.input), wanted);
+    const content = stack(smallText(t("needs.why")), inputs, departure.note, more);
+    return h("details", { class: "needs" }, h("summary", {}, t("needs.title")), content);
+  }
+
+  function read() {
+    const values = departure.reportValidity() ? form.read() : null;
+    return values && { departure_ms: form.values.departureMs ?? undefined, wanted_wh: values.wanted };
+  }
+
+  return { fields, wantedWh: form.values.wantedWh, read, clear: () => form.set(inputsOf({})) };
 }
 
 /** Return what a reservation or session says of the driver's needs; empty if nothing. */

@@ -1,71 +1,85 @@
 // Buttons that send a request about a booking, with its progress and result beside them.
 
-import { confirm } from "../core/dialog.js";
-import { actionButton, errorText, outcomeArea, setChildren } from "../core/dom.js";
+import { h } from "preact";
+import { useRef, useState } from "preact/hooks";
 import { t } from "../core/i18n.js";
-import { icon } from "../core/icons.js";
 import { inSafeOrder, isOutdated } from "../core/if_unchanged.js";
-import { submit } from "../core/outbox.js";
-import { askAgain } from "../core/present_booking.js";
-import { failureText, showProgress } from "../core/progress.js";
 import { toast } from "../core/toast.js";
+import { confirm } from "../core/ui/dialog.js";
+import { actionButton, errorText, outcomeArea } from "../core/ui/elements.js";
+import { useLatest } from "../core/ui/hooks.js";
+import { warningNote } from "../core/ui/icons.js";
+import { askAgain } from "../core/ui/present_booking.js";
+import { progressOrFailure, useRequest } from "../core/ui/progress.js";
 import { refreshBookings } from "./bookings.js";
 
 /**
- * Return `{button, outcome}`. `request()` returns the request for the outbox, several requests to send in order, or an
- * error text; `onDone(answer)` gets the last response. `question()` returns what to ask before: `[question, yes, no]`.
+ * Return `{button, outcome, press}`. `options` has these members:
+ * - `request()` returns the request for the outbox, several requests to send in order, or an error text.
+ * - `question()` returns what to ask before: `[question, yes, no]`.
+ * - `onDone(entry)` gets the last request's entry; `look` is the button's class.
+ *
  * If a booking has changed meanwhile, `request` and `question` are called again, with the present booking.
  */
-export function requestButton(label, request, onDone, { className = "", symbol = null, question = null } = {}) {
-  const outcome = outcomeArea();
-  const button = actionButton([symbol !== null && icon(symbol), label], () => act(), { class: className });
+export function useRequestButton(label, options) {
+  const latest = useLatest(options);
+  const { entry, isSending, send, clear } = useRequest();
+  const [isBusy, setBusy] = useState(false);
+  const [flaw, setFlaw] = useState("");
+  const unsent = useRef([]); // the requests that "Try again" sends
+
   async function act(present = undefined, note = null) {
+    const { request, question } = latest.current;
     const prepared = request(present);
-    if (typeof prepared === "string") {
-      refuse(prepared);
-      return;
-    }
-    if (question !== null) {
-      const [text, yes, no] = question(present);
-      if (!(await confirm(text, yes, no, note))) return;
-    }
-    await send([prepared].flat());
+    if (typeof prepared === "string") return setFlaw(prepared);
+    const [text, yes, no] = question?.(present) ?? [];
+    if (text === undefined || (await confirm(text, yes, no, note))) await sendAll([prepared].flat());
   }
-  async function send(requests) {
-    button.disabled = true;
-    const entry = await sendInOrder(requests, outcome);
-    button.disabled = false;
-    setChildren(outcome);
-    if (entry.state === "done") onDone(entry.answer);
-    else if (isOutdated(entry.problem)) {
-      await refreshBookings();
-      await askAgain(entry.before, act);
-    } else {
-      const rest = requests.slice(requests.findIndex(({ path }) => path === entry.path));
-      refuse(failureText(entry, () => send(rest)));
-    }
+
+  async function sendAll(requests) {
+    setFlaw("");
+    clear();
+    setBusy(true);
+    const last = await sendInOrder(requests, send);
+    setBusy(false);
+    unsent.current = requests.slice(requests.findIndex(({ path }) => path === last.path));
+    if (last.state === "done") return latest.current.onDone?.(last);
+    if (!isOutdated(last.problem)) return;
+    clear();
+    await refreshBookings();
+    await askAgain(last.before, act);
   }
-  const refuse = (why) => setChildren(outcome, errorText(why));
-  return { button, outcome };
+
+  const press = () => isBusy || act();
+  const isBetweenRequests = isBusy && !isSending;
+  const result = !isBetweenRequests && progressOrFailure(entry, () => sendAll(unsent.current));
+  return {
+    button: actionButton(label, press, { class: options.look, disabled: isBusy }),
+    outcome: outcomeArea(flaw ? errorText(flaw) : result),
+    press,
+  };
 }
 
 /** Send the requests of one press, until one is stopped or its booking has changed. Resolves to the last entry. */
-async function sendInOrder(requests, outcome) {
+async function sendInOrder(requests, send) {
   const pressedMs = Date.now();
   let entry = null;
-  for (const prepared of requests.length > 1 ? await inSafeOrder(requests) : requests) {
-    entry = submit({ ...prepared, pressedMs });
-    await showProgress(outcome, entry);
+  for (const request of requests.length > 1 ? await inSafeOrder(requests) : requests) {
+    entry = await send({ ...request, pressedMs });
     if (!["done", "refused"].includes(entry.state) || isOutdated(entry.problem)) break;
   }
   return entry;
 }
 
-/** Return the button that loads and opens the dialog to move a reservation. `held()` returns the reservation as it is now. */
-export const moveButton = (label, held) =>
+/** Return the note below a form that says why its request isn't done, and offers other ways. */
+export const failureNote = (text, ...buttons) =>
+  warningNote(h("div", {}, h("p", {}, text), buttons), { role: "alert" });
+
+/** Return the button that loads and opens the dialog to move a reservation. */
+export const moveButton = (label, reservation) =>
   actionButton(t(label), () =>
     import("./move_dialog.js").then(
-      ({ moveDialog }) => moveDialog(held()),
+      ({ askToMove }) => askToMove(reservation),
       () => toast(t("problem.unreachable")),
     ),
   );

@@ -1,9 +1,13 @@
 // A weekly series as one item of the driver's bookings. Nodes don't store a series, so the page recognises it.
 
-import { actionButton, buttonRow, cardBody, h, outcomeArea, setText, smallText } from "../core/dom.js";
+import { h } from "preact";
+import { useState } from "preact/hooks";
 import { day, time } from "../core/format.js";
 import { t } from "../core/i18n.js";
 import { now } from "../core/server_time.js";
+import { actionButton, buttonRow, cardBody, outcomeArea, smallText } from "../core/ui/elements.js";
+import { Progress, useRequest } from "../core/ui/progress.js";
+import { bookingCard } from "./booking_cards.js";
 import { isAffected } from "./notices.js";
 import { cancelSeries } from "./series_dialogs.js";
 import { placeName, pointOf, zoneOfBooking } from "./waiting.js";
@@ -41,41 +45,36 @@ function hoursOf(booking) {
   return `${time(booking.start_ms, zone)} – ${time(booking.end_ms, zone)}`;
 }
 
-/**
- * Return the card of a series, whose `show(days)` fills it. The card shows the next day, and days with bad news that are
- * near; the user can open the rest. `drawCards(list, bookings)` fills a list with the cards of single bookings.
- */
-export function seriesCard(drawCards) {
-  let days = [];
-  const title = h("h3", {});
-  const extent = smallText();
-  const nextDays = h("ul", { class: "cards" });
-  const furtherDays = h("ul", { class: "cards" });
-  const summary = h("summary", {});
-  const details = h("details", { ontoggle: () => show(days) }, summary, furtherDays);
-  const outcome = outcomeArea();
-  const cancel = actionButton(t("series.cancel"), () => cancelSeries(days, outcome));
+/** The card of a series. It shows the next day, and days with bad news that are near; the user can open the rest. */
+export function SeriesCard({ days }) {
+  const { entry, isSending, send } = useRequest();
+  const [first] = days;
+  const isAtOnePoint = days.every((booking) => booking.point_id === first.point_id);
+  const place = isAtOnePoint ? placeName(first) : pointOf(first)?.site_name;
+  const lastDay = day(days.at(-1).start_ms, zoneOfBooking(first));
+  const waiting = days.filter(({ status }) => status === "WAITING").length;
+  const next = days.filter((booking) => booking === first || needsAttention(booking));
+  const further = days.filter((booking) => !next.includes(booking));
+  const content = cardBody(
+    h("h3", {}, `${place} · ${hoursOf(first)}`),
+    smallText(t("series.extent", { day: lastDay, booked: days.length - waiting, waiting })),
+    h("ul", { class: "cards" }, next.map(bookingCard)),
+    further.length > 0 && h(FurtherDays, { days: further }),
+    buttonRow(actionButton(t("series.cancel"), () => cancelSeries(days, send))),
+    outcomeArea(isSending && h(Progress, { entry })),
+  );
+  return h("li", { class: "card series" }, content);
+}
 
-  function show(bookings) {
-    days = bookings;
-    const [first] = days;
-    const isAtOnePoint = days.every((booking) => booking.point_id === first.point_id);
-    const place = isAtOnePoint ? placeName(first) : pointOf(first)?.site_name;
-    const lastDay = day(days.at(-1).start_ms, zoneOfBooking(first));
-    const waiting = days.filter(({ status }) => status === "WAITING").length;
-    setText(title, `${place} · ${hoursOf(first)}`);
-    setText(extent, t("series.extent", { day: lastDay, booked: days.length - waiting, waiting }));
-
-    const next = days.filter((booking) => booking === first || needsAttention(booking));
-    const further = days.filter((booking) => !next.includes(booking));
-    drawCards(nextDays, next);
-    drawCards(furtherDays, details.open ? further : []); // each card asks the node for its price
-    setText(summary, t("series.further", { count: further.length }));
-    details.hidden = further.length === 0;
-  }
-
-  const body = cardBody(title, extent, nextDays, details, buttonRow(cancel), outcome);
-  return Object.assign(h("li", { class: "card series" }, body), { show });
+/** The cards are drawn only while they can be seen, because each asks the node for its price. */
+function FurtherDays({ days }) {
+  const [isOpen, setOpen] = useState(false);
+  return h(
+    "details",
+    { onToggle: ({ target }) => setOpen(target.open) },
+    h("summary", {}, t("series.further", { count: days.length })),
+    h("ul", { class: "cards" }, isOpen && days.map(bookingCard)),
+  );
 }
 
 function needsAttention(booking) {

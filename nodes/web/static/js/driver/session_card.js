@@ -1,204 +1,146 @@
 // Card of a running charging session: energy, cost, time left, power and state of charge.
 
+import { h } from "preact";
+import { useState } from "preact/hooks";
 import { readEnergy } from "../core/amounts.js";
-import { get } from "../core/api.js";
+import { useBookedLine } from "../core/estimate.js";
+import { ago, clock, countdown, energy, money, power, rate } from "../core/format.js";
+import { t } from "../core/i18n.js";
+import { driver, identity } from "../core/identity.js";
+import { nameOfPoint, zoneAt } from "../core/point_store.js";
+import { presentValues } from "../core/readings.js";
+import { now } from "../core/server_time.js";
 import {
   buttonRow,
   cardBody,
   definition,
   disclosure,
-  h,
   insteadOfDefault,
   labelled,
-  s,
-  setLink,
-  setProp,
-  setText,
+  linkTo,
   smallText,
-} from "../core/dom.js";
-import { bookedLine, showWhenKnown } from "../core/estimate.js";
-import { ago, clock, countdown, energy, money, power, rate } from "../core/format.js";
-import { t } from "../core/i18n.js";
-import { driver, identity } from "../core/identity.js";
-import { nameOfPoint, points } from "../core/point_store.js";
-import { presentValues } from "../core/readings.js";
-import { now } from "../core/server_time.js";
-import { zoneOf } from "../core/zones.js";
-import { storeBooking } from "./bookings.js";
-import { moveButton, requestButton } from "./request_buttons.js";
-import { sessionPower } from "./session_power.js";
+} from "../core/ui/elements.js";
+import { useClock, useGet, useOnChange } from "../core/ui/hooks.js";
+import { bookings } from "./bookings.js";
+import { moveButton, useRequestButton } from "./request_buttons.js";
+import { PowerShare } from "./session_power.js";
 
 const RING = 2 * Math.PI * 52;
 const COST_MS = 10_000; // between two reads of a cost that may rise with time alone
+const LIMIT_MS = 60_000; // between two checks whether a site has begun to limit the power
 const READINGS_MS = 10_000; // neither lists nor events have the power and the state of charge
 
-/** Return `{element, show, tick}`. `show(session, reservation)` updates the data; call `tick()` every second. */
-export function sessionCard(first) {
-  let session = first;
-  let reservation = null;
-  let priced = null; // the session as last read by itself; lists have only the cost at its last report
-  let pricedMs = 0;
-  let measured = { readings: [] };
-  let readingsMs = 0;
-  const tariff = h("p", { class: "soft small", hidden: !first.tariff_id });
-  const title = h("h3", {}, h("a", {}));
-  const ring = s("circle", { r: 52, class: "ring-value", transform: "rotate(-90)", "stroke-dasharray": `0 ${RING}` });
-  const big = h("strong", { class: "big" });
-  const figures = h(
+export function SessionCard({ session }) {
+  useClock(1000);
+  const name = nameOfPoint(session.point_id);
+  const reservation = bookings("reservations").find(({ id }) => id === session.reservation_id);
+  const tariff = useBookedLine(session);
+  // Lists have no limit of power, and only the cost at the last report. So the session is also read by itself.
+  const details = useGet(`/v1/sessions/${session.id}`, {}, session.tariff_id ? COST_MS : LIMIT_MS);
+  useOnChange(session.tariff_id && String(session.witness), details.refresh);
+  const priced = String(details.data?.witness) === String(session.witness) ? details.data : session;
+  const { readingForm, stop } = useMeter(session);
+  const content = cardBody(
+    h("h3", {}, linkTo(`#/point/${session.point_id}`, name)),
+    h(Figures, { session, costMinor: priced.cost_minor, endMs: reservation?.end_ms }),
+    session.tariff_id && smallText(tariff),
+    smallText(meteredText(session)),
+    details.data?.power && h(PowerShare, { session, firstLimit: details.data.power }),
+    identity.reportsEnergy && !session.station_id && readingForm, // nodes ignore other readings than a station's
+    buttonRow(reservation && moveButton("mine.extend", { ...reservation, status: "ACTIVE" }), stop.button),
+    stop.outcome,
+  );
+  const props = { class: "card charge", "data-key": session.id, "aria-label": `${name}: ${t("status.CHARGING")}` };
+  return h("article", props, h(Dial, { session, endMs: reservation?.end_ms }), content);
+}
+
+/** The energy, in a ring that shows how much of the reserved time is over. */
+function Dial({ session, endMs }) {
+  const elapsed = (now() - session.started_ms) / Math.max(1, endMs - session.started_ms);
+  const part = endMs === undefined ? 0 : Math.min(1, Math.max(0.01, elapsed));
+  const ring = h(
+    "svg",
+    { viewBox: "-60 -60 120 120", "aria-hidden": "true" },
+    h("circle", { r: 52, class: "ring-track" }),
+    h("circle", { r: 52, class: "ring-value", transform: "rotate(-90)", "stroke-dasharray": `${part * RING} ${RING}` }),
+  );
+  const amount = h("strong", { class: "big" }, energy(session.energy_wh).replace(/\s*kWh$/, ""));
+  return h("div", { class: "dial" }, ring, h("div", {}, amount, h("small", {}, "kWh")));
+}
+
+function Figures({ session, costMinor, endMs }) {
+  const { data: measured } = useGet(session.station_id && `/v1/sessions/${session.id}/readings`, {}, READINGS_MS);
+  const { powerW, soc } = presentValues(session.started_ms, measured?.readings ?? [], measured?.is_suspended);
+  const figure = (name, value) => definition(t(`charge.${name}`), value);
+  return h(
     "dl",
     { class: "figures" },
-    ...["cost", "price", "left", "power", "power_now", "soc"].map((name) => definition(t(`charge.${name}`))),
+    figure("cost", money(costMinor, session.currency)),
+    !session.tariff_id && figure("price", rate(session.price_per_kwh_minor, session.currency)),
+    figure("left", endMs === undefined ? "–" : countdown(endMs - now())),
+    powerW === undefined ? figure("power", meanPower(session)) : figure("power_now", power(powerW)),
+    soc !== undefined && figure("soc", `${soc} %`),
   );
-  const metered = smallText();
-  const share = sessionPower(first);
-  const reportsItself = first.station_id !== null && first.station_id !== undefined; // nodes ignore other readings then
-  const reading = h("input", {
-    inputmode: "decimal",
-    autocomplete: "off",
-    spellcheck: "false",
-    id: `reading-${first.id}`,
-  });
-  const stop = requestButton(
-    t("charge.stop"),
-    () => (reading.value.trim() === "" ? request("stop", {}) : read("stop")),
-    (answer) => storeBooking("sessions", answer),
-    { className: "danger", question: () => [t("charge.stop_ask"), t("charge.stop"), t("charge.stop_no")] },
-  );
-  const meter = requestButton(
-    t("charge.report"),
-    () => read("meter"),
-    (answer) => {
-      reading.value = "";
-      storeBooking("sessions", answer);
-    },
-  );
-  const extend = moveButton("mine.extend", () => ({ ...reservation, status: "ACTIVE" }));
-  const element = h(
-    "article",
-    { class: "card charge" },
-    h(
-      "div",
-      { class: "dial" },
-      s(
-        "svg",
-        { viewBox: "-60 -60 120 120", "aria-hidden": "true" },
-        s("circle", { r: 52, class: "ring-track" }),
-        ring,
-      ),
-      h("div", {}, big, h("small", {}, "kWh")),
-    ),
-    cardBody(
-      title,
-      figures,
-      tariff,
-      metered,
-      share.element,
-      identity.reportsEnergy &&
-        !reportsItself &&
-        disclosure(
-          t("charge.no_meter"),
-          h(
-            "form",
-            { class: "reading", onsubmit: insteadOfDefault(() => meter.button.click()) },
-            labelled(t("charge.reading"), reading),
-            meter.button,
-          ),
-          meter.outcome,
-        ),
-      buttonRow(extend, stop.button),
-      stop.outcome,
-    ),
-  );
+}
 
-  const request = (act, more) => ({
-    kind: act,
+/** Return the mean power until the last reading; before the first reading, the point's limit. */
+function meanPower(session) {
+  const hours = ((session.metered_ms ?? 0) - session.started_ms) / 3_600_000;
+  return hours > 0 ? power(Math.round(session.energy_wh / hours / 100) * 100) : `≤ ${power(session.max_power_w)}`;
+}
+
+/** Return when, and by which station, the energy was last measured. */
+function meteredText(session) {
+  const values = {
+    station: session.station_id,
+    when: clock(session.started_ms, zoneAt(session.point_id)),
+    ago: ago(now() - session.metered_ms),
+  };
+  const last = t(
+    `charge.${session.metered_ms === null ? "since" : "metered"}${session.station_id ? "_by" : ""}`,
+    values,
+  );
+  if (!session.implausible_wh) return last;
+  return `${last}. ${t("charge.implausible", { energy: energy(session.implausible_wh) })}`;
+}
+
+/** Return the form in which the driver reports a meter reading, and the button `stop`, which sends a typed reading too. */
+function useMeter(session) {
+  const [typed, setTyped] = useState("");
+  const [isInvalid, setInvalid] = useState(false);
+  const requestOf = (kind, more = {}) => ({
+    kind,
     method: "POST",
-    path: `/v1/sessions/${session.id}/${act}`,
+    path: `/v1/sessions/${session.id}/${kind}`,
     body: { driver_id: driver(), ...more },
   });
 
-  /** Return the request with the typed meter reading, or an error text. */
-  function read(act) {
-    const { value, flaw } = readEnergy(reading.value);
-    setProp(reading, "aria-invalid", flaw === undefined ? null : "true");
-    return flaw ?? request(act, { energy_wh: value });
+  /** Return the request with the typed reading, or an error text. */
+  function withReading(kind) {
+    const { value, flaw } = readEnergy(typed);
+    setInvalid(flaw !== undefined);
+    return flaw ?? requestOf(kind, { energy_wh: value });
   }
 
-  async function readCost() {
-    if (!session.tariff_id || document.hidden || Date.now() < pricedMs + COST_MS) return;
-    pricedMs = Date.now();
-    priced = await get(`/v1/sessions/${session.id}`).catch(() => priced);
-    draw();
-  }
-
-  async function readReadings() {
-    if (!reportsItself || document.hidden || Date.now() < readingsMs + READINGS_MS) return;
-    readingsMs = Date.now();
-    measured = await get(`/v1/sessions/${session.id}/readings`).catch(() => measured);
-    draw();
-  }
-
-  function draw() {
-    const point = points.get(session.point_id);
-    const [cost, price, left, mean, present, battery] = [...figures.children].map((each) => each.lastChild);
-    setLink(title.firstChild, `#/point/${session.point_id}`, nameOfPoint(session.point_id));
-    setText(big, energy(session.energy_wh).replace(/\s*kWh$/, ""));
-    setText(
-      cost,
-      money((String(priced?.witness) === String(session.witness) ? priced : session).cost_minor, session.currency),
-    );
-    tariff.hidden = !session.tariff_id;
-    price.parentElement.hidden = !tariff.hidden;
-    setText(price, rate(session.price_per_kwh_minor, session.currency));
-    const values = {
-      station: session.station_id,
-      when: clock(session.started_ms, zoneOf(point)),
-      ago: ago(now() - session.metered_ms),
-    };
-    const last = t(`charge.${session.metered_ms === null ? "since" : "metered"}${reportsItself ? "_by" : ""}`, values);
-    setText(
-      metered,
-      session.implausible_wh ? `${last}. ${t("charge.implausible", { energy: energy(session.implausible_wh) })}` : last,
-    );
-    const hours = ((session.metered_ms ?? 0) - session.started_ms) / 3_600_000;
-    setText(
-      mean,
-      session.metered_ms === null || hours <= 0
-        ? `≤ ${power(session.max_power_w)}`
-        : power(Math.round(session.energy_wh / hours / 100) * 100),
-    );
-    const { powerW, soc } = presentValues(session.started_ms, measured.readings, measured.is_suspended);
-    mean.parentElement.hidden = powerW !== undefined;
-    present.parentElement.hidden = powerW === undefined;
-    setText(present, power(powerW));
-    battery.parentElement.hidden = soc === undefined;
-    setText(battery, `${soc} %`);
-    share.draw(session, zoneOf(point));
-    const endMs = reservation?.end_ms ?? null;
-    extend.hidden = endMs === null;
-    setText(left, endMs === null ? "–" : countdown(endMs - now()));
-    const part =
-      endMs === null
-        ? 0
-        : Math.min(1, Math.max(0.01, (now() - session.started_ms) / Math.max(1, endMs - session.started_ms)));
-    setProp(ring, "stroke-dasharray", `${part * RING} ${RING}`);
-    setProp(element, "aria-label", `${nameOfPoint(session.point_id)}: ${t("status.CHARGING")}`);
-  }
-
-  return {
-    element,
-    show(nextSession, nextReservation) {
-      if (String(nextSession.witness) !== String(session.witness)) pricedMs = 0;
-      session = nextSession;
-      readCost();
-      reservation = nextReservation ?? reservation;
-      showWhenKnown(tariff, session.tariff_id, "", session.tariff_id ? bookedLine(session) : "");
-      draw();
-    },
-    tick() {
-      readCost();
-      readReadings();
-      draw();
-    },
-  };
+  const report = useRequestButton(t("charge.report"), {
+    request: () => withReading("meter"),
+    onDone: () => setTyped(""),
+  });
+  const stop = useRequestButton(t("charge.stop"), {
+    look: "danger",
+    request: () => (typed.trim() === "" ? requestOf("stop") : withReading("stop")),
+    question: () => [t("charge.stop_ask"), t("charge.stop"), t("charge.stop_no")],
+  });
+  const input = h("input", {
+    id: `reading-${session.id}`,
+    inputmode: "decimal",
+    autocomplete: "off",
+    spellcheck: false,
+    "aria-invalid": isInvalid || null,
+    value: typed,
+    onInput: ({ target }) => setTyped(target.value),
+  });
+  const onSubmit = insteadOfDefault(report.press);
+  const form = h("form", { class: "reading", onSubmit }, labelled(t("charge.reading"), input), report.button);
+  return { readingForm: disclosure(t("charge.no_meter"), form, report.outcome), stop };
 }

@@ -1,43 +1,23 @@
 // Graticule of the map: lines of latitude and longitude at round degrees.
 
-import { keyed, s, setProp, setProps, setText } from "../dom.js";
+import { h } from "preact";
 import { decimal } from "../format.js";
 import { t } from "../i18n.js";
 import { multiples, roundUp } from "./projection.js";
 
 const GRID_PX = 130;
 
-/** Draw the lines into a group. `at`: the projection; `size`: of the picture in pixels. */
-export function drawGraticule(lines, at, { width, height }) {
-  const step = roundUp(GRID_PX / at.pixels);
+/** Return the lines for a projection, and for a picture of this size in pixels. */
+export function graticule(view, { width, height }) {
+  const step = roundUp(GRID_PX / view.pixels);
   const digits = Math.max(0, Math.ceil(-Math.log10(step) - 1e-9));
-  const rows = multiples(Math.max(-90, at.lat(height - 34)), Math.min(90, at.lat(0)), step).map((lat) => ({
-    key: `y${lat.toFixed(6)}`,
-    d: `M0 ${at.y(lat)}H${width}`,
-    x: 8,
-    y: at.y(lat) - 5,
-    text: `${decimal(Math.abs(lat), digits)}°${lat < 0 ? "S" : "N"}`,
-  }));
-  const columns = multiples(
-    Math.max(-180, at.lon(0)),
-    Math.min(180, at.lon(width)),
-    step / at.squeeze > step * 1.9 ? step * 2 : step,
-  ).map((lon) => ({
-    key: `x${lon.toFixed(6)}`,
-    d: `M${at.x(lon)} 0V${height}`,
-    x: at.x(lon) + 5,
-    y: 16,
-    text: `${decimal(Math.abs(lon), digits)}°${lon < 0 ? t("west") : t("east")}`,
-  }));
-  keyed(
-    lines,
-    [...rows, ...columns],
-    (line) => line.key,
-    () => s("g", {}, s("path"), s("text")),
-    (group, line) => {
-      setProp(group.firstChild, "d", line.d);
-      setProps(group.lastChild, { x: line.x, y: line.y });
-      setText(group.lastChild, line.text);
-    },
-  );
+  function line(d, x, y, degrees, side) {
+    return h("g", {}, h("path", { d }), h("text", { x, y }, `${decimal(Math.abs(degrees), digits)}°${side}`));
+  }
+  const row = (lat) => line(`M0 ${view.y(lat)}H${width}`, 8, view.y(lat) - 5, lat, lat < 0 ? "S" : "N");
+  const column = (lon) => line(`M${view.x(lon)} 0V${height}`, view.x(lon) + 5, 16, lon, t(lon < 0 ? "west" : "east"));
+  const latitudes = multiples(Math.max(-90, view.lat(height - 34)), Math.min(90, view.lat(0)), step);
+  const longitudeStep = view.squeeze < 1 / 1.9 ? step * 2 : step;
+  const longitudes = multiples(Math.max(-180, view.lon(0)), Math.min(180, view.lon(width)), longitudeStep);
+  return h("g", { class: "graticule" }, latitudes.map(row), longitudes.map(column));
 }

@@ -1,98 +1,118 @@
 // Pointer, touch, wheel and keyboard input of the map. Arrows pan, or move the focus from mark to mark if one has it.
 
-const MARK = ".marks > g";
-const STILL_PX = 5; // movement below this is still a click
+import { useRef } from "preact/hooks";
+import { camera, pan, zoom } from "./camera.js";
 
-/**
- * Listen to events of the map's picture. Calls `pan(dx, dy)`, `zoom(factor, x, y, isAnimated)`, `choose(shape)` and
- * `showTip(mark or null)`.
- */
-export function gestures(picture, { pan, zoom, choose, showTip }) {
-  const fingers = new Map();
-  let movedPx = 0;
-  picture.addEventListener("pointerdown", (event) => {
-    if (event.button !== 0) return;
-    fingers.set(event.pointerId, { x: event.offsetX, y: event.offsetY });
-    movedPx = 0;
-  });
-  picture.addEventListener("pointermove", (event) => {
-    const before = fingers.get(event.pointerId);
-    if (before === undefined) return showTip(event.target.closest(MARK));
-    const box = picture.getBoundingClientRect();
-    const here = { x: event.clientX - box.left, y: event.clientY - box.top };
-    movedPx += Math.hypot(here.x - before.x, here.y - before.y);
-    if (movedPx < STILL_PX) return undefined;
-    picture.setPointerCapture(event.pointerId);
-    showTip(null);
-    if (fingers.size === 2) {
-      const other = [...fingers.entries()].find(([id]) => id !== event.pointerId)[1];
-      zoom(
-        Math.hypot(here.x - other.x, here.y - other.y) /
-          Math.max(1, Math.hypot(before.x - other.x, before.y - other.y)),
-        other.x,
-        other.y,
-        false,
-      );
-    } else pan(before.x - here.x, before.y - here.y);
-    fingers.set(event.pointerId, here);
-    return undefined;
-  });
-  const lift = (event) => fingers.delete(event.pointerId);
-  picture.addEventListener("pointerup", lift);
-  picture.addEventListener("pointercancel", lift);
-  picture.addEventListener("pointerleave", () => showTip(null));
-  picture.addEventListener("click", (event) => {
-    const group = event.target.closest(MARK);
-    if (group !== null && movedPx < STILL_PX) choose(group.shape);
-  });
-  picture.addEventListener("focusin", (event) => showTip(event.target.closest(MARK)));
-  picture.addEventListener("focusout", () => showTip(null));
-  picture.addEventListener(
-    "wheel",
-    (event) => {
-      event.preventDefault();
-      zoom(Math.exp(-event.deltaY * (event.ctrlKey ? 0.01 : 0.0018)), event.offsetX, event.offsetY, false);
-    },
-    { passive: false },
-  );
+const STILL_PX = 5; // movement below this is still a click
+const ARROW_PX = 80;
+const DIRECTIONS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
+
+const distanceBetween = (a, b) => Math.hypot(a.x - b.x, a.y - b.y);
+
+/** Return the shape of the mark at which an event has happened, or undefined. */
+function shapeAt({ target }, shapes) {
+  const key = target.closest(".marks > g")?.dataset.key;
+  return shapes.find((shape) => shape.key === key);
 }
 
-/**
- * Listen to keys on `element`. `marks`: the group of marks, each with its `shape`; `middle()` returns the picture's
- * centre.
- */
-export function mapKeys(element, marks, { middle, pan, zoom, fit, choose }) {
-  function nearest(x, y, accepts = (_shape) => true) {
-    const distanceTo = (group) => Math.hypot(group.shape.x - x, group.shape.y - y);
-    return [...marks.children].filter((group) => accepts(group.shape)).sort((a, b) => distanceTo(a) - distanceTo(b))[0];
+/** Return the event listeners of the map's picture. They call `choose(shape)`, and `showTip(shape or undefined)`. */
+export function useGestures({ shapes, choose, showTip }) {
+  const { current: fingers } = useRef(new Map()); // the last position of each pointer that is down
+  const movedPx = useRef(0);
+
+  function onPointerDown(event) {
+    if (event.button !== 0) return;
+    fingers.set(event.pointerId, positionOf(event));
+    movedPx.current = 0;
   }
 
-  function onKey(event) {
-    if (event.ctrlKey || event.metaKey || event.altKey || event.target.closest("button")) return;
-    const onMark = event.target.closest(".marks > g");
-    const way = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] }[event.key];
-    const act = {
-      "+": () => zoom(1.6),
-      "=": () => zoom(1.6),
-      "-": () => zoom(0.625),
-      0: () => fit(true),
-      Enter: () => (onMark === null ? nearest(...middle())?.focus() : choose(onMark.shape)),
-      Escape: () => element.focus(),
-    }[event.key];
-    if (way !== undefined && onMark !== null) toNeighbour(onMark.shape, way);
-    else if (way !== undefined) pan(way[0] * 80, way[1] * 80, true);
-    else if (act !== undefined) act();
-    else return;
-    event.preventDefault();
+  function onPointerMove(event) {
+    const before = fingers.get(event.pointerId);
+    if (before === undefined) return showTip(shapeAt(event, shapes));
+    const here = positionOf(event);
+    movedPx.current += distanceBetween(here, before);
+    if (movedPx.current < STILL_PX) return;
+    event.currentTarget.setPointerCapture(event.pointerId);
+    hideTip();
+    if (fingers.size === 2) pinch(before, here);
+    else pan(before.x - here.x, before.y - here.y);
+    fingers.set(event.pointerId, here);
   }
 
-  function toNeighbour({ x, y }, [dx, dy]) {
-    const lies = (shape) =>
-      (shape.x - x) * dx + (shape.y - y) * dy > 4 &&
-      Math.abs((shape.x - x) * dy) + Math.abs((shape.y - y) * dx) <=
-        1.2 * Math.abs((shape.x - x) * dx + (shape.y - y) * dy);
-    nearest(x, y, lies)?.focus();
+  /** Zoom around the other finger. */
+  function pinch(before, here) {
+    const other = [...fingers.values()].find((finger) => finger !== before);
+    zoom(distanceBetween(here, other) / Math.max(1, distanceBetween(before, other)), other.x, other.y, false);
   }
 
-  element.addEventListener("keydown", onKey);
+  function onClick(event) {
+    const shape = shapeAt(event, shapes);
+    if (shape !== undefined && movedPx.current < STILL_PX) choose(shape);
+  }
+
+  const lift = (event) => fingers.delete(event.pointerId);
+  const hideTip = () => showTip(undefined);
+  return {
+    onPointerDown,
+    onPointerMove,
+    onPointerUp: lift,
+    onPointerCancel: lift,
+    onPointerLeave: hideTip,
+    onClick,
+    onFocusIn: (event) => showTip(shapeAt(event, shapes)),
+    onFocusOut: hideTip,
+    onWheel,
+  };
+}
+
+function positionOf({ currentTarget: picture, clientX, clientY }) {
+  const { left, top } = picture.getBoundingClientRect();
+  return { x: clientX - left, y: clientY - top };
+}
+
+function onWheel(event) {
+  event.preventDefault();
+  const { x, y } = positionOf(event);
+  zoom(Math.exp(-event.deltaY * (event.ctrlKey ? 0.01 : 0.0018)), x, y, false);
+}
+
+/** Act on a key that was pressed in the map. */
+export function handleKey(event, { shapes, choose, fitAll }) {
+  if (event.ctrlKey || event.metaKey || event.altKey || event.target.closest("button")) return;
+  const map = event.currentTarget;
+  const focused = shapeAt(event, shapes);
+  const middle = { x: camera.size.width / 2, y: camera.size.height / 2 };
+
+  function focusNearest(place, candidates) {
+    const [nearest] = candidates.toSorted((a, b) => distanceBetween(a, place) - distanceBetween(b, place));
+    map.querySelector(`.marks > [data-key="${nearest?.key}"]`)?.focus();
+  }
+
+  function move([dx, dy]) {
+    if (focused === undefined) return pan(dx * ARROW_PX, dy * ARROW_PX, true);
+    focusNearest(
+      focused,
+      shapes.filter((shape) => liesInDirection(shape, focused, dx, dy)),
+    );
+  }
+
+  const act = {
+    "+": () => zoom(1.6),
+    "=": () => zoom(1.6),
+    "-": () => zoom(0.625),
+    0: fitAll,
+    Enter: () => (focused === undefined ? focusNearest(middle, shapes) : choose(focused)),
+    Escape: () => map.focus(),
+  }[event.key];
+  if (event.key in DIRECTIONS) move(DIRECTIONS[event.key]);
+  else if (act !== undefined) act();
+  else return;
+  event.preventDefault();
+}
+
+/** Whether a shape lies in a sector of about 100 degrees around a direction from another shape. */
+function liesInDirection(shape, from, dx, dy) {
+  const ahead = (shape.x - from.x) * dx + (shape.y - from.y) * dy;
+  const aside = Math.abs((shape.x - from.x) * dy + (shape.y - from.y) * dx);
+  return ahead > 4 && aside <= 1.2 * ahead;
 }

@@ -1,10 +1,29 @@
 // Marks of points and clusters on the map, and their labels: names of points if few are visible, else the districts of
-// clusters. A mark is redrawn only if its look has changed.
+// clusters. A mark stands for a shape: `{key, x, y, items}`, whose items are `{point, x, y}`.
 
-import { needsRedraw, s, setChildren, setProps } from "../dom.js";
+import { h } from "preact";
 import { t } from "../i18n.js";
 import { mayUse } from "../identity.js";
-import { mark, STATUSES, shown } from "../status.js";
+import { STATUSES, shown } from "../status.js";
+import { mark } from "../ui/status_marks.js";
+import { clusters } from "./projection.js";
+
+const CLUSTER_PX = 60;
+const NAMED_MAX = 26; // with more marks in sight, only clusters have labels
+
+/** Return the shapes of items. The points with the `singleIds` are in no cluster. */
+export function shapesOf(items, singleIds) {
+  const isSingle = ({ point }) => singleIds.has(point.id);
+  const singles = items.filter(isSingle).map((item) => ({ items: [item], x: item.x, y: item.y }));
+  const others = items.filter((item) => !isSingle(item));
+  return [...clusters(others, CLUSTER_PX), ...singles].map((shape) => ({ ...shape, key: keyOf(shape) }));
+}
+
+/** Return the key that identifies a shape between two drawings: the id of its point, or of its first one. */
+function keyOf({ items }) {
+  const [firstId] = items.map(({ point }) => point.id).sort();
+  return items.length === 1 ? firstId : `+${firstId}`;
+}
 
 /** Whether a shape is one point. The `point` of an item may also be a group of points that the page doesn't hold. */
 export const isPoint = ({ items }) => items.length === 1 && items[0].point.count === undefined;
@@ -12,85 +31,96 @@ export const isPoint = ({ items }) => items.length === 1 && items[0].point.count
 /** Return the number of points that a shape stands for. */
 const sizeOf = ({ items }) => items.reduce((sum, { point }) => sum + (point.count ?? 1), 0);
 
-/** Draw a point. `stop`: its index in the trip, or -1. */
-export function drawPoint(group, point, { isSelected, stop }) {
-  const look = `${shown(point.status)} ${isSelected} ${stop}`;
-  const name = stop >= 0 ? `${stop + 1}. ${point.name}` : point.name;
-  setProps(group, {
-    class: `point${isSelected ? " selected" : ""}${point.stale || !mayUse(point) ? " stale" : ""}`,
-    "aria-label": `${name}: ${t(mayUse(point) ? `status.${shown(point.status)}` : "list.no_agreement")}`,
-  });
-  if (!needsRedraw(group, look)) return;
-  setChildren(
-    group,
-    s("circle", { r: 20, class: "ring" }),
+/** Return the points of a shape that the page holds, and whose statuses are therefore known. */
+const heldPoints = ({ items }) => items.map(({ point }) => point).filter(({ count }) => count === undefined);
+
+/** Return the mark of a shape. `stopIds` are the points of a trip, in order. */
+export function markOf(shape, selectedId, stopIds) {
+  const { key, x, y } = shape;
+  const transform = `translate(${x.toFixed(1)} ${y.toFixed(1)})`;
+  const props = { key, "data-key": key, tabindex: -1, role: "button", transform };
+  if (!isPoint(shape)) return clusterMark(shape, props);
+  return pointMark(shape.items[0].point, key === selectedId, stopIds.indexOf(key) + 1, props);
+}
+
+/** `stop`: the point's number in the trip, or 0. */
+function pointMark(point, isSelected, stop, props) {
+  const name = stop > 0 ? `${stop}. ${point.name}` : point.name;
+  const state = t(mayUse(point) ? `status.${shown(point.status)}` : "list.no_agreement");
+  const look = `point${isSelected ? " selected" : ""}${point.stale || !mayUse(point) ? " stale" : ""}`;
+  return h(
+    "g",
+    { ...props, class: look, "aria-label": `${name}: ${state}` },
+    h("circle", { r: 20, class: "ring" }),
     mark(point.status),
-    stop >= 0 &&
-      s(
-        "g",
-        { class: "number" },
-        s("circle", { cx: 11, cy: -11, r: 9 }),
-        s("text", { x: 11, y: -7.5 }, String(stop + 1)),
-      ),
+    stop > 0 &&
+      h("g", { class: "number" }, h("circle", { cx: 11, cy: -11, r: 9 }), h("text", { x: 11, y: -7.5 }, stop)),
   );
 }
 
-/** Draw a cluster: the number of points, in a ring with the share of each status, as far as that is known. */
-export function drawCluster(group, shape) {
-  const size = sizeOf(shape);
-  const held = shape.items.filter(({ point }) => point.count === undefined);
-  const counts = STATUSES.map((status) => held.filter(({ point }) => shown(point.status) === status).length);
-  const label = t(held.length === size ? "map.cluster" : "map.group", { n: size, free: counts[0] });
-  setProps(group, { class: "cluster", "aria-label": label });
-  if (!needsRedraw(group, `${size} ${counts}`)) return;
-  const r = radius(size);
-  const around = 2 * Math.PI * r;
-  let done = 0;
-  const arcs = counts.map((count, at) => {
-    const length = (count / size) * around;
-    const arc =
-      count > 0 &&
-      s("circle", {
-        r,
-        class: `arc ${STATUSES[at]}`,
-        "stroke-dasharray": `${Math.max(0.1, length - (count < size ? 2 : 0))} ${around}`,
-        "stroke-dashoffset": -done,
-        transform: "rotate(-90)",
-      });
-    done += length;
-    return arc;
-  });
-  const rest = held.length < size && s("circle", { r, class: "rest" });
-  const text = size < 10_000 ? String(size) : `${Math.round(size / 1000)}k`;
-  setChildren(group, s("circle", { r: r + 4, class: "disc" }), rest, ...arcs, s("text", { y: 5 }, text));
+/** Return how many points a cluster has, and how many of them are free, if that is known. */
+export function clusterName(shape) {
+  const held = heldPoints(shape);
+  const free = held.filter(({ status }) => status === "AVAILABLE").length;
+  return t(held.length === sizeOf(shape) ? "map.cluster" : "map.group", { n: sizeOf(shape), free });
 }
 
-const NAMED_MAX = 26; // with more marks in sight, only clusters have labels
+/** A cluster shows the number of its points, in a ring with the share of each status, as far as that is known. */
+function clusterMark(shape, props) {
+  const size = sizeOf(shape);
+  const held = heldPoints(shape);
+  const r = radius(size);
+  return h(
+    "g",
+    { ...props, class: "cluster", "aria-label": clusterName(shape) },
+    h("circle", { r: r + 4, class: "disc" }),
+    held.length < size && h("circle", { r, class: "rest" }),
+    arcs(held, size, r),
+    h("text", { y: 5 }, size < 10_000 ? size : `${Math.round(size / 1000)}k`),
+  );
+}
 
-/** Return `{key, text, x, y}` for the labels that overlap nothing; larger clusters are placed first. */
-export function placeLabels(shapes, width, selected) {
+function arcs(points, size, r) {
+  const around = 2 * Math.PI * r;
+  let offset = 0;
+  return STATUSES.map((status) => {
+    const count = points.filter((point) => shown(point.status) === status).length;
+    if (count === 0) return null;
+    const length = (count / size) * around;
+    const gap = count < size ? 2 : 0;
+    const dashes = { "stroke-dasharray": `${Math.max(0.1, length - gap)} ${around}`, "stroke-dashoffset": -offset };
+    offset += length;
+    return h("circle", { r, class: `arc ${status}`, transform: "rotate(-90)", ...dashes });
+  });
+}
+
+/** Return the labels that overlap nothing; those of larger clusters are placed first. */
+export function labels(shapes, width, selectedId) {
   const reach = (shape) => (isPoint(shape) ? 13 : radius(sizeOf(shape)) + 4);
   const taken = shapes.map((shape) => box(shape.x, shape.y, reach(shape), reach(shape)));
-  const placed = [];
-  for (const shape of [...shapes].sort((a, b) => sizeOf(b) - sizeOf(a))) {
-    const text = nameOf(shape, shapes.length);
-    if (text === null) continue;
-    const below = !isPoint(shape) ? radius(sizeOf(shape)) + 19 : shape.items[0].point.id === selected ? 36 : 27;
-    const half = text.length * 3.4 + 6;
-    const x = Math.min(width - half, Math.max(half, shape.x));
-    const place = { key: keyOf(shape), text, x, y: shape.y + below, box: box(x, shape.y + below - 4, half, 8) };
-    if (![...taken, ...placed.map((other) => other.box)].some((other) => overlap(other, place.box))) placed.push(place);
+  const texts = [];
+  for (const shape of shapes.toSorted((a, b) => sizeOf(b) - sizeOf(a))) {
+    const name = nameOf(shape, shapes.length);
+    if (name === null) continue;
+    const halfWidth = name.length * 3.4 + 6;
+    const x = Math.min(width - halfWidth, Math.max(halfWidth, shape.x));
+    const y = shape.y + labelOffset(shape, selectedId);
+    const place = box(x, y - 4, halfWidth, 8);
+    if (taken.some((other) => overlap(other, place))) continue;
+    taken.push(place);
+    texts.push(h("text", { key: shape.key, x: x.toFixed(1), y: y.toFixed(1) }, name));
   }
-  return placed;
+  return h("g", { class: "districts", "aria-hidden": "true" }, texts);
 }
 
-/** Return the key that identifies a shape between two drawings: the id of its point, or of its first one. */
-export function keyOf(shape) {
-  return shape.items.length === 1 ? shape.items[0].point.id : `+${shape.items.map(({ point }) => point.id).sort()[0]}`;
+/** Return how far below a shape's centre its label is. */
+function labelOffset(shape, selectedId) {
+  if (!isPoint(shape)) return radius(sizeOf(shape)) + 19;
+  return shape.key === selectedId ? 36 : 27;
 }
 
 /** Return the radius of a cluster's ring in pixels. */
-export const radius = (count) => Math.min(25, 15.5 + Math.sqrt(count) * 1.7);
+const radius = (count) => Math.min(25, 15.5 + Math.sqrt(count) * 1.7);
 
 /** Return a point's name, or the most frequent district in a cluster. */
 function nameOf({ items }, count) {

@@ -39,13 +39,12 @@ export function useDialog() {
 }
 
 /**
- * The frame of a dialog, which a `title` or a `question` names. `look` is a class. With `form`, the props of a form, the
- * content is in that form. Escape and the browser's Back close a dialog, unless it `isRequired`.
+ * A dialog without a layout, which the element with the id `titleId` names. `look` is a class. Escape and the browser's
+ * Back close a dialog, unless it `isRequired`.
  */
-export function Dialog({ title, question, look = "", form, isRequired = false, children }) {
+export function BareDialog({ titleId, look = "", isRequired = false, children }) {
   const dialog = useContext(OwnDialog);
   const { element } = dialog;
-  const id = useId();
   useLayoutEffect(() => {
     const close = () => isRequired || element.current.close();
     element.current.showModal();
@@ -58,13 +57,20 @@ export function Dialog({ title, question, look = "", form, isRequired = false, c
     else dialog.onClosed();
   }
   const onCancel = (event) => isRequired && event.preventDefault();
+  const props = { ref: element, class: `dialog ${look}`, "aria-labelledby": titleId, onClose, onCancel };
+  return h("dialog", props, children);
+}
+
+/** A `BareDialog` that a `title` or a `question` names. With `form`, the props of a form, the content is in that form. */
+export function Dialog({ title, question, look, form, isRequired, children }) {
+  const id = useId();
   const content = h(
     form ? "form" : "div",
     { class: "stack", ...form },
     h(title ? "h2" : "p", { id }, title ?? question),
     children,
   );
-  return h("dialog", { ref: element, class: `dialog ${look}`, "aria-labelledby": id, onClose, onCancel }, content);
+  return h(BareDialog, { titleId: id, look, isRequired }, content);
 }
 
 /** Return a button that closes its dialog with a result. */

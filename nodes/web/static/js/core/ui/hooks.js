@@ -53,6 +53,15 @@ export function usePages(path, values, everyMs = REFRESH_MS, laterValues = {}) {
   return { ...reading, items, hasMore: Boolean(pages.at(-1)?.next_cursor), readMore };
 }
 
+/** Call `act` after each drawing in which `value` differs from that of the drawing before. */
+export function useOnChange(value, act) {
+  const former = useRef(value);
+  useLayoutEffect(() => {
+    if (value !== former.current) act();
+    former.current = value;
+  }, [value]);
+}
+
 /** Return a function that draws this component again. */
 export function useRedraw() {
   const [, redraw] = useReducer((count) => count + 1, 0);

@@ -17,6 +17,15 @@ export const focusHeading = () =>
 export const loadingView = () =>
   h("p", { class: "empty loading-view", role: "status" }, h("span", { class: "spinner" }), t("loading"));
 
+/** Return the module that `load()` imports once it `isNeeded`; null until it has arrived, and while it isn't needed. */
+export function useModule(isNeeded, load, onError = () => {}) {
+  const [module, setModule] = useState(null);
+  useLayoutEffect(() => {
+    if (isNeeded) load().then(setModule, onError);
+  }, [isNeeded]);
+  return isNeeded ? module : null;
+}
+
 /** The component `View` of the module that `load()` imports, with the other props. */
 export function LazyView({ load, ...props }) {
   const [hasFailed, setFailed] = useState(false);

@@ -4,8 +4,9 @@ import { h } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { brief } from "../format.js";
 import { t } from "../i18n.js";
+import { onIdentity } from "../identity.js";
 import { hasTakenEffect, isOpen, stop, submit } from "../outbox.js";
-import { explain, explainFailure } from "../problems.js";
+import { explainDone, explainFailure, explainProblem } from "../problems.js";
 import { useDialog } from "./dialog.js";
 import { actionButton, linkButton } from "./elements.js";
 import { useClock } from "./hooks.js";
@@ -17,6 +18,8 @@ import { useClock } from "./hooks.js";
 export function useRequest() {
   const [entry, setEntry] = useState(null);
   const dialog = useDialog();
+  // A refusal no longer applies when the user has another name, has signed in again, or is no longer blocked.
+  useLayoutEffect(() => onIdentity(() => entry?.state === "refused" && setEntry(null)), [entry]);
   function send(request) {
     const submitted = submit(request);
     setEntry(submitted);
@@ -40,11 +43,12 @@ export function Progress({ entry }) {
   );
 }
 
-function progressText({ state, tries, retryAtMs, mayHaveArrived, problem }) {
+function progressText(entry) {
+  const { state, tries, retryAtMs, mayHaveArrived } = entry;
   if (state === "deciding") return t("outbox.deciding");
   if (state === "sending") return tries > 1 ? t("outbox.again", { tries }) : t("outbox.sending");
   // A problem's own advice, such as another point, could lead to a second booking.
-  const why = mayHaveArrived ? t("outbox.unanswered") : explain(problem);
+  const why = mayHaveArrived ? t("outbox.unanswered") : explainProblem(entry);
   return `${why} ${t("outbox.waiting", { left: brief(retryAtMs - Date.now()) })}`;
 }
 
@@ -57,8 +61,12 @@ function stopOnEdit(progress, entry) {
     stop(entry);
   }
   const listening = new AbortController();
-  const options = { capture: true, signal: listening.signal }; // the press itself is past its capture phase
-  for (const type of ["input", "click"]) progress.closest("form")?.addEventListener(type, stopIfEdited, options);
+  const { signal } = listening;
+  const form = progress.closest("form");
+  // The press that has sent the request is past its capture phase. An input has to reach its field first, because the
+  // stop draws the page, which would put the former value back.
+  form?.addEventListener("click", stopIfEdited, { signal, capture: true });
+  form?.addEventListener("input", stopIfEdited, { signal });
   return () => listening.abort();
 }
 
@@ -71,7 +79,7 @@ export const hasFailed = (entry) => entry !== null && !isOpen(entry) && (entry.s
  */
 export function failureText(entry, again = ({ target }) => target.form.requestSubmit()) {
   const mayRepeat = ["unsent", "unconfirmed"].includes(entry.state) && !entry.isEdited && !hasTakenEffect(entry);
-  const text = entry.state === "done" ? t("outbox.done") : explainFailure(entry);
+  const text = entry.state === "done" ? explainDone(entry) : explainFailure(entry);
   return h("span", { class: "failure" }, text, mayRepeat && actionButton(t("outbox.try_again"), again));
 }
 

@@ -1,40 +1,35 @@
 // Filters for points, and their controls.
 
+import { h } from "preact";
 import { missingNodes } from "../../core/api.js";
-import {
-  actionButton,
-  elementsOf,
-  h,
-  insteadOfDefault,
-  labelled,
-  linkButton,
-  needsRedraw,
-  searchInput,
-  setOptions,
-  setProp,
-} from "../../core/dom.js";
 import { t } from "../../core/i18n.js";
-import { icon } from "../../core/icons.js";
 import { mayUse } from "../../core/identity.js";
-import { companyOf } from "../../core/point_store.js";
+import { approach, camera } from "../../core/map/camera.js";
+import { companyOf, searchFor } from "../../core/point_store.js";
 import { summary } from "../../core/point_summary.js";
 import { CONNECTOR_IDS, connectorTypeName, matches, SEARCH_CHARS_MAX } from "../../core/point_text.js";
 import { STATUSES, shown } from "../../core/status.js";
+import { redraw } from "../../core/store.js";
+import { toast } from "../../core/toast.js";
+import {
+  actionButton,
+  insteadOfDefault,
+  labelled,
+  linkButton,
+  optionsOf,
+  searchInput,
+} from "../../core/ui/elements.js";
+import { icon } from "../../core/ui/icons.js";
+
+const NO_FILTERS = { typed: "", text: "", free: false, status: "", connector: "", node: "", power: "" };
 
 /**
  * The present filters; an empty value does not filter. They last as long as the page, so that other views keep them.
+ * `text` is what was `typed`, trimmed. The list is sorted by the distance from `near`; `you` is the user's position.
  */
-export const filters = {
-  text: "",
-  free: false,
-  status: "",
-  connector: "",
-  node: "",
-  power: "",
-  isOpen: false,
-  near: null,
-};
+export const filters = { ...NO_FILTERS, isOpen: false, near: null, you: null };
 
+const NEAR_PIXELS = 3_000;
 const POWERS_KW = [7, 11, 22, 50, 100, 150, 350];
 
 /** Whether a point passes the filters. */
@@ -68,90 +63,79 @@ export const isFiltered = () => filters.text !== "" || filters.free || filterCou
 /** Number of active filters in the panel. */
 const filterCount = () => ["status", "connector", "node", "power"].filter((name) => filters[name] !== "").length;
 
-/** Return `{element, showState, offer}`. `onEnter()` is called for the Enter key in the text field. `showState()` updates the controls' state; `offer(points)` updates the choices. */
-export function filterForm({ onChange, onNear, onEnter }) {
-  const apply = (name, value) => {
-    filters[name] = value;
-    showState();
-    onChange();
-  };
+function setFilters(values) {
+  Object.assign(filters, values);
+  redraw();
+}
+
+/** Change filters that the nodes apply, too. */
+function search(values) {
+  setFilters(values);
+  searchFor(filtersForNodes());
+}
+
+/** Sort by the distance from the user, or else from the map's centre; or stop that. */
+function toggleNear() {
+  function takeCenter() {
+    setFilters({ near: camera.center });
+    toast(t("filter.from_middle"));
+  }
+  function takePosition({ coords }) {
+    const you = { lat: coords.latitude, lon: coords.longitude };
+    setFilters({ near: you, you });
+    approach(you, NEAR_PIXELS);
+  }
+  if (filters.near !== null) setFilters({ near: null, you: null });
+  else if (navigator.geolocation === undefined || !isSecureContext) takeCenter();
+  else navigator.geolocation.getCurrentPosition(takePosition, takeCenter, { maximumAge: 60_000, timeout: 8_000 });
+}
+
+/** The controls. The choices are those that the `points` have. `onEnter()` is called for the Enter key in the text field. */
+export function FilterForm({ points, onEnter }) {
+  const { typed, free, near, isOpen } = filters;
   const text = searchInput(t("filter.text"), {
     id: "search",
-    value: filters.text,
+    value: typed,
     autocomplete: "off",
     maxlength: SEARCH_CHARS_MAX,
-    oninput: () => apply("text", text.value.trim()),
+    onInput: ({ target }) => search({ typed: target.value, text: target.value.trim() }),
   });
-  const free = actionButton(t("filter.free"), () => apply("free", !filters.free), { class: "chip" });
-  const near = actionButton([icon("near"), t("filter.near")], onNear, { class: "chip" });
-  const count = h("span", { class: "count" });
-  const more = actionButton([icon("filter"), t("filter.more"), count], () => apply("isOpen", !filters.isOpen), {
-    class: "chip",
-    "aria-controls": "more-filters",
-  });
-  const selects = {
-    status: choice(
-      "status",
-      STATUSES.map((status) => [status, t(`status.${status}`)]),
-    ),
-    connector: choice("connector", []),
-    power: choice(
-      "power",
-      POWERS_KW.map((kw) => [String(kw), t("filter.least", { kw })]),
-    ),
-    node: choice("node", []),
-  };
-  const reset = linkButton(t("filter.reset"), clear);
-  const panel = h("div", { id: "more-filters", class: "more" }, elementsOf(selects), reset);
-  const element = h(
+  const chip = (content, onClick, props) => actionButton(content, onClick, { class: "chip", ...props });
+  const more = [icon("filter"), t("filter.more"), h("span", { class: "count" }, filterCount() || null)];
+  const chips = [
+    chip(t("filter.free"), () => search({ free: !free }), { "aria-pressed": free }),
+    chip([icon("near"), t("filter.near")], toggleNear, { "aria-pressed": near !== null }),
+    chip(more, () => setFilters({ isOpen: !isOpen }), { "aria-controls": "more-filters", "aria-expanded": isOpen }),
+  ];
+  return h(
     "form",
-    { class: "filters", role: "search", onsubmit: insteadOfDefault(onEnter) },
+    { class: "filters", role: "search", onSubmit: insteadOfDefault(onEnter) },
     h("div", { class: "search" }, icon("search"), text),
-    h("div", { class: "chips" }, free, near, more),
-    panel,
+    h("div", { class: "chips" }, chips),
+    h(MoreFilters, { points }),
   );
+}
 
-  function choice(name, options) {
-    const select = h("select", { id: `filter-${name}`, onchange: () => apply(name, select.value) });
-    const offer = (given) => {
-      const now = [["", t("filter.any")], ...given];
-      if (!needsRedraw(select, JSON.stringify(now))) return;
-      setOptions(select, now);
-      select.value = filters[name];
-    };
-    offer(options);
-    return { element: labelled(t(`filter.${name}`), select), select, offer };
-  }
+/** The panel of selects. A present filter stays a choice when its last point is gone. */
+function MoreFilters({ points }) {
+  const seen = new Set([...points.map(({ connector }) => connector), ...summary.connectors, filters.connector]);
+  const connectors = CONNECTOR_IDS.filter((id) => seen.has(id) || summary.missing.length > 0);
+  const otherNodes = [...summary.companies.keys(), ...missingNodes(summary)];
+  const nodes = new Set([...points.map(({ node }) => node), ...otherNodes, filters.node]);
+  nodes.delete("");
+  return h(
+    "div",
+    { id: "more-filters", class: "more", hidden: !filters.isOpen },
+    choice("status", STATUSES, (status) => t(`status.${status}`)),
+    choice("connector", connectors, connectorTypeName),
+    choice("power", POWERS_KW, (kw) => t("filter.least", { kw })),
+    choice("node", [...nodes].sort(), companyOf),
+    linkButton(t("filter.reset"), () => search(NO_FILTERS)),
+  );
+}
 
-  function clear() {
-    Object.assign(filters, { text: "", free: false, status: "", connector: "", node: "", power: "" });
-    text.value = "";
-    for (const { select } of Object.values(selects)) select.value = "";
-    showState();
-    onChange();
-  }
-
-  function showState() {
-    setProp(free, "aria-pressed", String(filters.free));
-    setProp(near, "aria-pressed", String(filters.near !== null));
-    setProp(more, "aria-expanded", String(filters.isOpen));
-    panel.hidden = !filters.isOpen;
-    count.textContent = filterCount() === 0 ? "" : String(filterCount());
-  }
-
-  showState();
-  return {
-    element,
-    showState,
-    offer(points) {
-      // the present filter stays a choice when its last point is gone
-      const present = new Set([...points.map(({ connector }) => connector), ...summary.connectors, filters.connector]);
-      const connectors = CONNECTOR_IDS.filter((id) => present.has(id) || summary.missing.length > 0);
-      const others = [...summary.companies.keys(), ...missingNodes(summary)];
-      const nodes = new Set([...points.map(({ node }) => node), ...others, filters.node]);
-      nodes.delete("");
-      selects.connector.offer(connectors.map((id) => [id, connectorTypeName(id)]));
-      selects.node.offer([...nodes].sort().map((node) => [node, companyOf(node)]));
-    },
-  };
+function choice(name, values, nameOf) {
+  const options = optionsOf([["", t("filter.any")], ...values.map((value) => [value, nameOf(value)])]);
+  const onInput = ({ target }) => search({ [name]: target.value });
+  return labelled(t(`filter.${name}`), h("select", { id: `filter-${name}`, value: filters[name], onInput }, options));
 }

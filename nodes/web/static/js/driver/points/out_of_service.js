@@ -1,39 +1,28 @@
 // What drivers are told about a point that is out of service, or not for them: why, and which other points they can use.
 
-import { h, setChildren, setText } from "../../core/dom.js";
+import { h } from "preact";
 import { t } from "../../core/i18n.js";
-import { warningNote } from "../../core/icons.js";
 import { mayUse } from "../../core/identity.js";
 import { isUnusable, metresBetween, whyNotTheirs, whyOut } from "../../core/point_facts.js";
 import { points } from "../../core/point_store.js";
 import { shown } from "../../core/status.js";
-import { drawRows } from "./point_list.js";
+import { warningNote } from "../../core/ui/icons.js";
+import { pointRows } from "./point_list.js";
 
 const OTHERS = 3;
 
 const isUsable = (point) => mayUse(point) && !isUnusable(point);
 
-/** Return `{element, draw}`: a warning, and the nearest points with the same connector; empty while the driver can use the point. */
-export function outOfServiceNote() {
-  const why = h("p", {});
-  const others = h("ul", { class: "points" });
-  const nearby = h("div", {}, h("h2", {}, t("out.others")), others);
-  const warning = warningNote(why, { role: "alert" });
-  const element = h("div", { class: "out-of-service" });
-  return {
-    element,
-    draw(point) {
-      if (isUsable(point)) {
-        setChildren(element);
-        return;
-      }
-      if (element.firstChild === null) setChildren(element, warning, nearby);
-      setText(why, whyNotTheirs(point) || whyOut(point));
-      const found = alternatives(point);
-      nearby.hidden = found.length === 0;
-      drawRows(others, found, { from: point.location });
-    },
-  };
+/** A warning, and the nearest points with the same connector; nothing while the driver can use the point. */
+export function OutOfService({ point }) {
+  if (isUsable(point)) return null;
+  const others = alternatives(point);
+  return h(
+    "div",
+    { class: "out-of-service" },
+    warningNote(h("p", {}, whyNotTheirs(point) || whyOut(point)), { role: "alert" }),
+    others.length > 0 && h("div", {}, h("h2", {}, t("out.others")), pointRows(others, point.location)),
+  );
 }
 
 function alternatives({ connector, location }) {

@@ -1,89 +1,83 @@
 // List of points, sorted by distance if a position is set, else by status.
 
-import { actionButton, h, keyed, needsRedraw, setChildren, setProp, setText } from "../../core/dom.js";
-import { offerLine, showPrice, showWhenKnown } from "../../core/estimate.js";
+import { h } from "preact";
+import { useOfferLine, usePrice } from "../../core/estimate.js";
 import { clock, compareTexts, day, distance, joinFacts, moment, power } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { isOperator, mayUse } from "../../core/identity.js";
 import { metresBetween } from "../../core/point_facts.js";
+import { missingCompaniesText } from "../../core/point_store.js";
 import { connectorName } from "../../core/point_text.js";
 import { now } from "../../core/server_time.js";
-import { badge, STATUSES, shown } from "../../core/status.js";
+import { STATUSES, shown } from "../../core/status.js";
+import { redraw } from "../../core/store.js";
+import { actionButton, buttonLink } from "../../core/ui/elements.js";
+import { badge } from "../../core/ui/status_marks.js";
 import { zoneOf } from "../../core/zones.js";
 import { filters, isFiltered } from "./filters.js";
 
 const SHOWN_FIRST = 60;
+const SHOWN_MORE = 200;
 
-/** Return `{element, show}`. `show(points, selectedId, isWaiting)` updates the list. `isWaiting`: more points may come. */
-export function pointList() {
-  let most = SHOWN_FIRST;
-  let last = [[], null, false];
-  const items = h("ul", { class: "points" });
-  const reason = h("p", {});
-  const create = h("a", { class: "button primary", href: "#/operator/points" }, t("list.create"));
-  const empty = h("div", { class: "empty", hidden: true }, reason, create);
-  const more = actionButton(t("list.more"), showMore, { class: "link wide", hidden: true });
-  const element = h("div", { class: "list" }, items, empty, more);
+let shownMost = SHOWN_FIRST; // outlasts the list, so that the user returns to the same place
 
+/** The list. `isWaiting`: more points may come. */
+export function PointList({ points, isWaiting }) {
   function showMore() {
-    most += 200;
-    show(...last);
+    shownMost += SHOWN_MORE;
+    redraw();
   }
-
-  function show(points, selected, isWaiting) {
-    last = [points, selected, isWaiting];
-    const ordered = [...points].sort(order);
-    element.classList.toggle("loading", isWaiting);
-    empty.hidden = ordered.length > 0 || isWaiting;
-    setText(reason, t(isFiltered() ? "list.empty" : "list.none"));
-    create.hidden = isFiltered() || !isOperator();
-    more.hidden = ordered.length <= most;
-    drawRows(items, ordered.slice(0, most), { selected, from: filters.near });
-  }
-  return { element, show };
-}
-
-/** Update a list's rows. With the place `from`, they also show the distance to it. */
-export function drawRows(items, points, { selected = null, from = null }) {
-  keyed(
-    items,
-    points,
-    ({ id }) => id,
-    row,
-    (element, point) => fill(element, point, selected, from),
+  return h(
+    "div",
+    { class: isWaiting ? "list loading" : "list" },
+    pointRows(points.toSorted(order).slice(0, shownMost), filters.near),
+    points.length === 0 && !isWaiting && h(NoPoints),
+    points.length > shownMost && actionButton(t("list.more"), showMore, { class: "link wide" }),
   );
 }
 
-function row(point) {
+function NoPoints() {
+  const create = !isFiltered() && isOperator() && buttonLink("#/operator/points", t("list.create"), "primary");
+  return h("div", { class: "empty" }, h("p", {}, t(isFiltered() ? "list.empty" : "list.none")), create);
+}
+
+/** The note that names the companies whose points are missing or unknown. */
+export function MissingCompanies() {
+  const text = missingCompaniesText();
+  return h("p", { class: "note lacking", role: "status", hidden: text === "" }, text);
+}
+
+/** Return rows that lead to points. With the place `from`, they also show the distance to it. */
+export const pointRows = (points, from) =>
+  h(
+    "ul",
+    { class: "points" },
+    points.map((point) => h(PointRow, { key: point.id, point, from })),
+  );
+
+function PointRow({ point, from }) {
+  const tariff = useOfferLine(point);
+  const metres = from === null ? Infinity : metresBetween(from, point.location);
+  const remarks = [point.is_restricted && t("list.restricted"), metres < Infinity && distance(metres)];
   const link = h(
     "a",
-    { class: "row", href: `#/point/${point.id}` },
-    h("span", { class: "sign" }),
-    h("span", { class: "what" }, h("strong", {}), h("small", {})),
-    h("span", { class: "when" }, h("span", {}, h("b", {}), h("small", {}, " / kWh")), h("small", {})),
-    h("small", { class: "tariff soft" }),
+    { class: point.stale || !mayUse(point) ? "row stale" : "row", href: `#/point/${point.id}` },
+    h(PointSummary, { point, remarks }),
+    point.tariff_id && h("small", { class: "tariff soft" }, tariff),
   );
   return h("li", {}, link);
 }
 
-function fill(element, point, selected, from) {
-  const link = element.firstChild;
-  const [sign, what, when, tariff] = link.children;
-  setProp(link, "aria-current", point.id === selected ? "true" : null);
-  link.classList.toggle("stale", point.stale || !mayUse(point));
-  if (needsRedraw(sign, point.status)) setChildren(sign, badge(point.status));
-  setText(what.firstChild, point.name);
-  const metres = from === null ? Infinity : metresBetween(from, point.location);
-  const facts = [metres < Infinity && distance(metres), power(point.max_power_w), connectorName(point)];
-  setText(
-    what.lastChild,
-    joinFacts([point.is_restricted && t("list.restricted"), ...facts, point.company ?? point.node]),
-  );
-  showPrice(when.firstChild.firstChild, point);
-  tariff.hidden = !point.tariff_id;
-  if (point.tariff_id) showWhenKnown(tariff, point.tariff_id, "", offerLine(point));
-  setText(when.lastChild, availability(point));
-  when.lastChild.className = mayUse(point) ? shown(point.status) : "";
+/** The content of a point's row. `remarks` precede the point's facts. */
+export function PointSummary({ point, remarks = [] }) {
+  const price = h("span", {}, h("b", {}, usePrice(point)), h("small", {}, " / kWh"));
+  const facts = joinFacts([...remarks, power(point.max_power_w), connectorName(point), point.company ?? point.node]);
+  const state = h("small", { class: mayUse(point) && shown(point.status) }, availability(point));
+  return [
+    h("span", { class: "sign", "data-look": point.status }, badge(point.status)),
+    h("span", { class: "what" }, h("strong", {}, point.name), h("small", {}, facts)),
+    h("span", { class: "when" }, price, state),
+  ];
 }
 
 /** Return a point's status, when it is free next, or that the driver can't use it. */
@@ -103,7 +97,13 @@ export function availability(point) {
 }
 
 function order(a, b) {
+  const { near } = filters;
+  if (near === null || mayUse(a) !== mayUse(b)) return usableFirst(a, b);
+  return metresBetween(near, a.location) - metresBetween(near, b.location);
+}
+
+/** Compare points by whether the driver may use them, then by status, then by name. */
+export function usableFirst(a, b) {
   if (mayUse(a) !== mayUse(b)) return mayUse(a) ? -1 : 1;
-  if (filters.near !== null) return metresBetween(filters.near, a.location) - metresBetween(filters.near, b.location);
   return STATUSES.indexOf(shown(a.status)) - STATUSES.indexOf(shown(b.status)) || compareTexts(a.name, b.name);
 }

@@ -1,0 +1,76 @@
+// The form that starts a charge without a reservation.
+
+import { h } from "preact";
+import { useState } from "preact/hooks";
+import { endText, isOver } from "../../core/booking_end.js";
+import { useEstimateText } from "../../core/estimate.js";
+import { moment } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { driver, mayUse, promptForName } from "../../core/identity.js";
+import { now } from "../../core/server_time.js";
+import { actionButton, labelled, outcomeArea, smallText } from "../../core/ui/elements.js";
+import { icon } from "../../core/ui/icons.js";
+import { failureText, hasFailed, Progress, useRequest } from "../../core/ui/progress.js";
+import { zoneOf } from "../../core/zones.js";
+import { allowedLength, LengthSelect } from "../length_select.js";
+import { useNeeds } from "../needs_fields.js";
+import { explainRefusal } from "../own_booking.js";
+import { failureNote } from "../request_buttons.js";
+
+const MINUTE_MS = 60_000;
+const CHARGE_MS = 120 * MINUTE_MS; // until the user chooses another length
+
+/** The form. It is hidden, with its input, unless the point is free or has a car that may be the driver's. */
+export function PlugInForm({ point }) {
+  const [lengthMs, setLengthMs] = useState(allowedLength(CHARGE_MS, point.terms));
+  const needs = useNeeds("charge", zoneOf(point));
+  const { entry, isSending, send } = useRequest();
+  const hasCar = point.status === "BLOCKED";
+  const isOffered = mayUse(point) && (point.status === "AVAILABLE" || hasCar);
+
+  async function start() {
+    const stated = needs.read();
+    if (stated === null) return;
+    if (driver() === "") await promptForName(t("point.start_now"));
+    if (driver() === "") return;
+    const body = { driver_id: driver(), duration_s: lengthMs / 1000, ...stated };
+    const { state, answer } = await send({
+      kind: "plug_in",
+      method: "POST",
+      path: `/v1/points/${point.id}/start`,
+      body,
+    });
+    if (state === "done" && !isOver(answer)) location.hash = "#/mine";
+  }
+
+  function failure() {
+    if (entry.state === "refused") return explainRefusal(entry.problem, point.id);
+    return hasFailed(entry) ? failureText(entry, start) : endText(entry.answer);
+  }
+
+  const length = h(LengthSelect, { id: "charge-length", ms: lengthMs, terms: point.terms, onPick: setLengthMs });
+  const button = actionButton([icon("plug"), t("point.start_now")], start, { disabled: isSending });
+  const why = entry && !isSending && failure();
+  return h(
+    "form",
+    { class: "plug-in", hidden: !isOffered, onSubmit: (event) => event.preventDefault() }, // Enter starts no charge
+    hasCar && h("p", {}, t("point.plugged")),
+    h("div", { class: "fields" }, labelled(t("point.length"), length), button),
+    isOffered && h(EndAndCost, { point, wishedMs: lengthMs, wantedWh: needs.wantedWh }),
+    needs.fields(),
+    outcomeArea(isSending && h(Progress, { entry }), why && failureNote(why)),
+  );
+}
+
+/** When a charge that begins now would end, at the latest with the next reservation, and what it would cost. */
+function EndAndCost({ point, wishedMs, wantedWh }) {
+  const freeMs = (point.next_free?.end_ms ?? Infinity) - now();
+  const possibleMs = Math.min(wishedMs, freeMs);
+  const lengthMs = Math.max(1, Math.round(possibleMs / MINUTE_MS)) * MINUTE_MS;
+  const cost = useEstimateText([{ point, startMs: null, lengthMs, wantedWh }]);
+  const when = moment(freeMs < wishedMs ? point.next_free.end_ms : now() + wishedMs, zoneOf(point));
+  return [
+    smallText(t(freeMs < wishedMs ? "point.until_next" : "point.until", { when })),
+    h("p", { class: "small" }, cost),
+  ];
+}
