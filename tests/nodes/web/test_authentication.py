@@ -117,6 +117,20 @@ def test_an_expired_cookie_asks_for_the_token_and_continues_the_request(
     page.wait_for_selector(".past-list >> text=0.00 kWh")
 
 
+def test_a_refusal_of_a_blocked_driver_ends_with_the_block(protected: ProtectedNode, user: BrowserUser) -> None:
+    page = user.open(protected.web.url, "/#/point/server1.farol", waits_for="dialog[open]", expects=is_connection_error)
+    sign_in(page, protected.token("rita"))
+    page.wait_for_selector(".light.live")
+    blocked = {"status": 403, "json": {"type": "urn:recarga:problem:driver-blocked"}}
+    page.route("**/v1/{session,points/*/start}", lambda route: route.fulfill(**blocked))
+    page.get_by_role("button", name="Charge now").click()
+    page.wait_for_selector("dialog >> text=This driver is blocked")
+    page.wait_for_selector(".plug-in >> text=This driver is blocked")
+    page.unroute_all()
+    page.wait_for_selector("dialog", state="detached")
+    assert "blocked" not in page.inner_text("body")
+
+
 def test_an_operator_sees_the_operators_page(protected: ProtectedNode, user: BrowserUser) -> None:
     page = user.open(protected.web.url, waits_for="dialog[open]", expects=is_unauthorized)
     sign_in(page, protected.token("ops", "operator"))

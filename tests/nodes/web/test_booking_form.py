@@ -1,5 +1,6 @@
 """What the forms show is what gets booked."""
 
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -11,6 +12,11 @@ from tests.nodes.web.driver_page import press, slot, wait_for_class
 from tests.nodes.web.network import done, node
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
+
+IGNORE_SERVER_TIME = """() => {
+    const get = Headers.prototype.get;
+    Headers.prototype.get = function (name) { return name === "Date" ? null : get.call(this, name); };
+}"""
 
 
 @pytest.fixture(scope="module")
@@ -58,6 +64,29 @@ def test_the_day_start_and_duration_can_be_chosen_in_any_order(park: CarPark, us
     press(page, "Confirm")
     page.wait_for_selector("dialog", state="detached")
     assert windows(park, "Ana") == [(time_ms(3, 14), time_ms(3, 16))]
+
+
+@pytest.mark.parametrize("buttons", [["Reserve"], ["Add to a trip", "Reserve all stops"]])
+def test_a_start_that_was_chosen_as_now_moves_with_the_clock(
+    park: CarPark, user: BrowserUser, buttons: list[str]
+) -> None:
+    """The page's clock begins five minutes late, and then catches up with the node's."""
+    zone = "UTC" if 1 <= time.gmtime().tm_hour < 23 else "America/Recife"  # not around midnight
+    page = user.open(park.url, "/ui/#/mine", zone=zone, driver="Nina")
+    page.evaluate(IGNORE_SERVER_TIME)
+    page.clock.install(time=time.time() - 300)
+    page.evaluate("location.hash = '#/point/server1.gate'")
+    page.locator(".slots button.free").first.click()
+    *preparing, reserving = buttons
+    for name in preparing:
+        press(page, name)
+        page.wait_for_selector(".stop")
+    page.clock.fast_forward(300_000)
+    press(page, reserving)
+    page.wait_for_selector(".note.good")
+    (held,) = park.reservations("Nina")
+    assert abs(held["start_ms"] / 1000 - time.time()) < 120
+    done(f"{park.url}/v1/reservations/{held['id']}", "DELETE")
 
 
 def test_a_series_that_begins_on_a_saturday_proposes_saturdays(park: CarPark, user: BrowserUser) -> None:

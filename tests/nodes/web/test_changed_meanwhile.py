@@ -182,6 +182,18 @@ def test_no_stop_of_a_trip_is_cancelled_if_one_has_changed(url: str, user: Brows
     wait_until(lambda: held(url, "Tilda") == [])
 
 
+def test_a_stop_is_moved_onto_another_stop_only_after_a_question(url: str, user: BrowserUser) -> None:
+    book_trip(url, "Uma", 21, "server2.yard")
+    page = open_page(user, url, "mine", driver="Uma")
+    page.locator(".stop-line", has_text="Yard").get_by_role("button", name="Change time").click()
+    page.get_by_label("Start", exact=True).fill("08:30")
+    press(page, "Confirm")
+    page.get_by_text(re.compile("overlaps another stop of your trip: Gate.*08:00")).wait_for()
+    assert ("server2.yard", time_ms(21, 10)) in held(url, "Uma")
+    press(page, "Change it anyway")
+    page.get_by_text(re.compile("The point is yours: .*08:30")).wait_for()
+
+
 def test_a_trip_is_cancelled_while_the_owner_of_a_stop_is_down(tmp_path: Path, user: BrowserUser) -> None:
     with ExitStack() as stack:
         near = node(tmp_path, "server1", {"gate": "Gate"})
@@ -194,10 +206,13 @@ def test_a_trip_is_cancelled_while_the_owner_of_a_stop_is_down(tmp_path: Path, u
         wait_until(lambda: ask(f"{near.url}/v1/points/server2.yard").status == 200)
         trip = book_trip(near.url, "Tilda", 2, "server2.yard")
         page = user.open(near.url, "/ui/#/mine", driver="Tilda", expects=lambda text: "503" in text)
-        page.locator(".card.trip", has_text="Yard").wait_for()
+        page.locator(".card.trip", has_text="Trip with 2 stops").wait_for()
         press(page, "Cancel trip")
         far.stop()
-        with page.expect_response(re.compile("/v1/trips/")):
-            press(page, "Cancel trip")
+        later = user.open(near.url, "/ui/#/mine", driver="Tilda", expects=lambda text: "503" in text)
+        assert later.inner_text(".card.trip h3").startswith("Trip · "), "its stops can't be counted"
+        press(page, "Cancel trip")
+        page.get_by_text("its stops are cancelled as soon as it is back").wait_for()
+        assert page.locator(".requests .notice").count() == 0
         stack.callback(start_far().stop)
         wait_until(lambda: ask(f"{near.url}/v1/reservations/{trip['stops'][1]['id']}").json["status"] == "CANCELED")

@@ -197,6 +197,7 @@ def test_a_trip_over_two_servers_is_reserved_and_cancelled(network: WebNetwork, 
     page.get_by_role("link", name="See my charging").click()
     page.wait_for_selector(".card.trip >> text=Largo dois")
     press_and_confirm(page.get_by_role("button", name="Cancel trip"))
+    page.get_by_text("The trip is cancelled.").wait_for()
     page.wait_for_selector(".past-list >> text=Largo um")
     assert (
         reserved_windows(network.server1.url, "server1.largo")
@@ -229,6 +230,8 @@ def test_a_refused_trip_names_the_stop_and_offers_another_window(network: WebNet
         now_ms + HOUR_MS,
         now_ms + 6 * HOUR_MS,
     ]
+    page.get_by_role("link", name="See my charging").click()
+    page.locator(".past", has_text="Not reserved").get_by_text("the trip was refused").wait_for()
 
 
 def test_drivers_are_told_when_their_reserved_point_is_out_of_service(network: WebNetwork, user: BrowserUser) -> None:

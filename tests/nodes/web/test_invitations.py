@@ -65,8 +65,9 @@ def test_a_driver_is_invited_blocked_signed_out_and_erased(started: tuple[Proces
     phone.wait_for_selector("dialog >> text=This driver is blocked")
     press_and_confirm(page.get_by_role("button", name="Unblock"))
     page.wait_for_selector("text=is no longer blocked")
-    phone.reload()
+    phone.wait_for_selector("dialog", state="detached")
     phone.wait_for_selector(".light.live")
+    assert "blocked" not in phone.inner_text("body")
     press_and_confirm(page.get_by_role("button", name="Sign out", exact=True))
     phone.wait_for_selector("dialog >> text=Open the invitation")
 

@@ -73,7 +73,8 @@ def test_unread_lists_are_neither_empty_nor_old_and_return_with_their_node(
 ) -> None:
     url, far = pair
     session = ask(f"{far.url}/v1/points/server2.bay/start", "POST", {"driver_id": "Rui"}, Idempotency_Key=uuid4().hex)
-    done(f"{far.url}/v1/sessions/{session.json['id']}/stop", "POST", {"driver_id": "Rui"})
+    done(f"{far.url}/v1/sessions/{session.json['id']}/stop", "POST", {"driver_id": "Rui", "energy_wh": 1})
+    wait_until(lambda: done(f"{url}/v1/bills?driver_id=Rui")["items"])
     day = user.open(url, "/ui/#/operator/reservations?site=server1.yard", expects=is_connection_error)
     day.get_by_role("row", name="Near bay").wait_for()
     assert day.locator("[name=site] option").all_inner_texts() == ["Yard · Lua", "Yard · server1"]
@@ -92,12 +93,19 @@ def test_unread_lists_are_neither_empty_nor_old_and_return_with_their_node(
         charges = user.open(url, "/ui/#/charges", driver="Rui", expects=is_connection_error)
         charges.get_by_text("does not respond").wait_for()
         assert not charges.get_by_text("No charges yet").is_visible()
+        mine = user.open(url, "/ui/#/mine", driver="Rui", expects=is_connection_error)
+        mine.get_by_text("Not responding: Lua.").wait_for()
+        receipt = user.open(url, f"/ui/#/receipt/{session.json['id']}", driver="Rui", expects=is_connection_error)
+        receipt.get_by_text("The point's server does not answer. Try again later.").wait_for()
     finally:
         far.start()
     day.get_by_role("row", name="Far bay").wait_for()
     sites.get_by_role("button", name="Yard · Lua").wait_for()
     charges.wait_for_selector(".past >> text=Far bay")
     charges.get_by_text("does not respond").wait_for(state="hidden")
+    mine.locator(".past", has_text="Far bay").get_by_text("Receipt").wait_for()
+    mine.get_by_text("Not responding").wait_for(state="hidden")
+    receipt.locator(".receipt").get_by_text("Far bay").wait_for()
 
 
 def test_a_hidden_tab_holds_no_stream_and_catches_up(pair: tuple[str, Process], user: BrowserUser) -> None:

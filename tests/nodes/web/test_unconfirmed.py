@@ -55,6 +55,11 @@ def lose_responses(page: Any, pattern: str) -> None:
     page.route(pattern, lambda route: (route.fetch(), route.abort()))
 
 
+def block_checks(page: Any) -> None:
+    """Keep the page from learning whether an unconfirmed booking was made."""
+    page.route("**/v1/waiting?*", lambda route: route.abort())
+
+
 def statuses(network: WebNetwork, driver: str, collection: str = "reservations") -> list[str]:
     page = done(f"{network.server1.url}/v1/{collection}?driver_id={driver}")
     return [item["status"] for item in page["items"]]
@@ -66,7 +71,7 @@ def test_a_notice_outlasts_a_reload_and_cancels_its_booking_only_when_pressed(
     page = open_page(network, user, "point/server1.farol", "Ana")
     choose_ten(page)
     lose_responses(page, "**/v1/reservations")
-    page.route("**/v1/waiting?*", lambda route: route.abort())
+    block_checks(page)
     press(page, "Reserve")
     press(page, "Stop trying")
     page.reload()
@@ -85,6 +90,7 @@ def test_trying_again_after_30_seconds_reuses_the_key(network: WebNetwork, user:
     page.clock.install()
     choose_ten(page)
     lose_responses(page, "**/v1/reservations")
+    block_checks(page)
     press(page, "Reserve")
     page.locator(".progress").get_by_text("Trying again").wait_for()
     page.clock.fast_forward(30_000)
@@ -94,6 +100,80 @@ def test_trying_again_after_30_seconds_reuses_the_key(network: WebNetwork, user:
     page.wait_for_selector(".note.good")
     page.locator(".requests .notice").wait_for(state="detached")
     assert statuses(network, "Bia") == ["RESERVED"]
+
+
+def test_a_closed_notice_returns_with_its_booking_and_the_form_says_the_same(
+    network: WebNetwork, user: BrowserUser
+) -> None:
+    page = open_page(network, user, "point/server2.porto", "Lia")
+    choose_ten(page)
+    delayed: list[Any] = []
+    page.route("**/v1/reservations", lambda route: (delayed.append(route.request), route.abort()))
+    press(page, "Reserve")
+    press(page, "Stop trying")
+    row = notice(page, "no such booking")
+    page.locator("form .outcome").get_by_text("no such booking").wait_for()
+    row.get_by_role("button", name="Close").click()
+    row.wait_for(state="detached")
+
+    key = delayed[0].headers["idempotency-key"]
+    assert ask(delayed[0].url, "POST", delayed[0].post_data_json, Idempotency_Key=key).status == 201
+    row = notice(page, "The server has this booking: Porto dois")
+    assert page.inner_text("form:has(#start) .outcome") == "It has taken effect."
+    press_and_confirm(row.get_by_role("button", name="Cancel"))
+    page.locator("form .outcome").get_by_text("no such booking").wait_for()
+
+
+@pytest.mark.parametrize(
+    ("view", "button", "collection", "text"),
+    [
+        ("point/server2.praca", "Reserve", "reservations", "This booking was made, but has been cancelled since."),
+        ("trip", "Reserve all stops", "trips", "not all of its stops are still reserved"),
+        ("point/server2.arena", "Charge now", "sessions", "This charge was started, but has ended since."),
+    ],
+)
+def test_trying_again_shows_a_booking_that_has_ended_meanwhile_as_ended(
+    network: WebNetwork, user: BrowserUser, view: str, button: str, collection: str, text: str
+) -> None:
+    driver = f"Noa-{collection}"
+    page = open_page(network, user, view, driver)
+    if collection == "reservations":
+        choose_ten(page)
+    if collection == "trips":
+        plan(page, "Campus dois", "Lagoa dois")
+    changes = "**/v1/{reservations,trips,points/*/start}"
+    lose_responses(page, changes)
+    page.route("**/v1/*node=*", lambda route: route.abort())  # the checks of the notice
+    with page.expect_event("requestfailed", lambda request: request.method == "POST"):
+        press(page, button)
+    page.locator(".progress button").dispatch_event("click")  # a charge hides its form
+    url = f"{network.server1.url}/v1/{collection}"
+    (made,) = done(f"{url}?driver_id={driver}")["items"]
+    if collection == "sessions":
+        done(f"{url}/{made['id']}/stop", "POST", {"driver_id": driver})
+    else:
+        done(f"{url}/{made['id']}", "DELETE")
+    page.unroute(changes)
+    press(page, "Try again")
+    page.get_by_text(text).wait_for()
+    assert len(statuses(network, driver, collection)) == 1
+
+
+def test_notices_leave_three_quarters_of_a_phone_to_the_page(network: WebNetwork, user: BrowserUser) -> None:
+    page = open_page(network, user, "point/server1.lagoa", "Rita")
+    choose_ten(page)
+    page.route("**/v1/reservations", lambda route: route.abort())
+    block_checks(page)
+    for hour in range(11, 15):
+        page.get_by_label("Start", exact=True).fill(f"{hour}:00")
+        press(page, "Reserve")
+        page.locator(".progress button").click()
+        notice(page, f"tomorrow {hour}:00").get_by_role("button", name="Close").wait_for()
+    assert page.locator(".notices").bounding_box()["height"] <= page.viewport_size["height"] / 4
+    assert_accessible(page)
+    oldest = notice(page, "tomorrow 11:00")
+    oldest.get_by_role("button", name="Close").click()
+    oldest.wait_for(state="detached")
 
 
 @pytest.mark.parametrize("ending", ["input", "calendar", "hidden tab", "closed dialog"])
