@@ -8,10 +8,9 @@ from jinja2 import Environment
 from nodes.web.libraries import require_libraries
 from nodes.web.modules import join_modules
 
-_OWN_MODULES = ("charts", "live", "map", "network", "replay", "view", "words")
+_OWN_MODULES = ("charts", "elements", "live", "map", "network", "replay", "view", "words")
 _MODULES = (
     *(f"sim/report/watch/assets/{name}" for name in _OWN_MODULES),
-    "nodes/web/static/js/core/dom",
     "nodes/web/static/js/core/map/projection",
 )
 

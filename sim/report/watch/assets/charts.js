@@ -1,6 +1,6 @@
 // The view's charts of requests and latency. Each shows the frames that lead up to the present one.
 
-import { h, setChildren } from "../../../../nodes/web/static/js/core/dom.js";
+import { h, setChildren } from "./elements.js";
 import { colour, number, timeOfDay } from "./words.js";
 
 const SHOWN_FRAMES = 60;

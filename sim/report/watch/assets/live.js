@@ -1,6 +1,6 @@
 // The live page: the view, fed by the server's events, with buttons that break the network or end the run.
 
-import { h, setChildren, setText } from "../../../../nodes/web/static/js/core/dom.js";
+import { h, setChildren, setText } from "./elements.js";
 import { createView } from "./view.js";
 import { clockAt, duration } from "./words.js";
 

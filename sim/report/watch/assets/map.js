@@ -1,7 +1,7 @@
 // The map of a run's points. Points that would overlap share a mark, which shows their states as a pie.
 
-import { h, needsRedraw, s, setChildren, setProp } from "../../../../nodes/web/static/js/core/dom.js";
 import { clusters, fitting, projection, roundUp } from "../../../../nodes/web/static/js/core/map/projection.js";
+import { h, needsRedraw, s, setChildren, setProp } from "./elements.js";
 import { counted, number, sum } from "./words.js";
 
 // The order of a place's counts, as in `Use` of occupancy.py.

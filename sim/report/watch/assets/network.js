@@ -1,6 +1,6 @@
 // The nodes and the broker: a diagram of their traffic, and a table of their state.
 
-import { h, s, setChildren, setProp, setText } from "../../../../nodes/web/static/js/core/dom.js";
+import { h, s, setChildren, setProp, setText } from "./elements.js";
 import { counted, duration, number, sum } from "./words.js";
 
 const WIDTH = 420;

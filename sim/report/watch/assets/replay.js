@@ -1,6 +1,6 @@
 // The replay in a report: the view, with controls to play, to seek and to jump. Nothing moves until the reader plays it.
 
-import { h, setProp, setText } from "../../../../nodes/web/static/js/core/dom.js";
+import { h, setProp, setText } from "./elements.js";
 import { createView } from "./view.js";
 import { clockOf, noticesOf, number } from "./words.js";
 

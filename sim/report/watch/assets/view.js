@@ -1,7 +1,7 @@
 // The view of a run at one frame. The live page and the replay differ only in their controls.
 
-import { h, setChildren, setText } from "../../../../nodes/web/static/js/core/dom.js";
 import { createChart } from "./charts.js";
+import { h, setChildren, setText } from "./elements.js";
 import { CHARGING, createMap, DOUBLE_BOOKED, WAITING } from "./map.js";
 import { createNetwork } from "./network.js";
 import { clockOf, counted, duration, noticesOf, number, sum } from "./words.js";

@@ -13,8 +13,3 @@ export function emitter() {
     },
   };
 }
-
-/** Return a function that calls all of `ends`, such as those that unsubscribe. */
-export const endAll = (ends) => () => {
-  for (const end of ends) end();
-};

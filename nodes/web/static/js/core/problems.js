@@ -1,8 +1,7 @@
 // Texts for errors of the API.
 
-import { Problem } from "./api.js";
+import { Problem, silenceOf } from "./api.js";
 import { endText } from "./booking_end.js";
-import { setText } from "./dom.js";
 import { duration, joinWords, moment, windowText } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { foundEffects, hasTakenEffect } from "./outbox.js";
@@ -19,7 +18,8 @@ export function explain(error, zone, isChoosing = false) {
   const { body, kind } = error;
   const isForOperator = location.hash.startsWith("#/operator");
   if (kind === "owner-unreachable") {
-    if (body.node && isForOperator) return t("absent.try_later", { why: silenceText([body.node]) });
+    if (body.node && isForOperator)
+      return t("absent.try_later", { why: missingText([{ node: body.node, reason: silenceOf(body) }]) });
     if (!isChoosing) return t("problem.no_answer"); // the type's own text advises another point
   }
   const at =
@@ -41,32 +41,6 @@ export function explain(error, zone, isChoosing = false) {
   const text = aboutDriver ?? tOrNull(`problem.${kind}`, values) ?? error.message;
   const { no_show_ms: noShowMs } = body;
   return Number.isFinite(noShowMs) ? `${text} ${t("problem.unless_used", { when: moment(noShowMs, zone) })}` : text;
-}
-
-/**
- * Show a refusal's errors at the form fields that `byPath` has for their members, such as `points.2`, and all else in the
- * element `rest`. Returns null.
- */
-export function showRefusal(error, byPath, rest) {
-  for (const each of Object.values(byPath)) each.refuse("");
-  const fieldOf = (path) => byPath[path] ?? (path.includes(".") ? fieldOf(path.replace(/\.[^.]*$/, "")) : undefined);
-  const errors = error.body?.errors ?? [];
-  const placed = errors.filter(({ field }) => fieldOf(field) !== undefined);
-  for (const { field, message } of placed.toReversed()) {
-    fieldOf(field).refuse(message);
-    fieldOf(field).reveal();
-  }
-  setText(
-    rest,
-    errors.length === 0
-      ? explain(error)
-      : errors
-          .filter((each) => !placed.includes(each))
-          .map(({ field, message }) => `${field}: ${message}`)
-          .join("; "),
-  );
-  if (rest.textContent !== "") rest.scrollIntoView({ block: "center" });
-  return null;
 }
 
 /** Return the latest error of a request of the outbox as a sentence. */

@@ -5,7 +5,6 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import { loadTexts, t } from "../i18n.js";
 import { redraw } from "../store.js";
 import { actionButton } from "./elements.js";
-import { legacyView } from "./legacy.js";
 
 const views = new Map(); // by the function that has loaded them
 
@@ -42,6 +41,6 @@ export function LazyView({ load, ...props }) {
 
 async function loadView(load) {
   const [module] = await Promise.all([load(), loadTexts("later")]);
-  views.set(load, module.View ?? legacyView(module.view));
+  views.set(load, module.View);
   redraw();
 }
