@@ -14,6 +14,7 @@ from tests.nodes.web.browser_user import (
     TIMEOUT_MS,
     BrowserUser,
     is_connection_error,
+    is_refusal,
     is_unauthorized,
     press_and_confirm,
 )
@@ -230,7 +231,8 @@ def test_a_request_of_an_expired_session_is_not_sent_for_the_next_driver(
 
 
 def test_a_tab_notices_a_sign_in_of_which_no_page_has_told_it(protected: ProtectedNode, user: BrowserUser) -> None:
-    page = user.open(protected.web.url, waits_for="dialog[open]", expects=is_unauthorized)
+    """A read for Rita that leaves after the sign-in carries Sara's cookie, and is refused with 403."""
+    page = user.open(protected.web.url, waits_for="dialog[open]", expects=is_refusal)
     sign_in(page, protected.token("rita"))
     page.wait_for_selector(".who >> text=rita")
     plan_a_trip(page)

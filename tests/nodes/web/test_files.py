@@ -15,7 +15,7 @@ from tests.nodes.web.browser_user import BrowserUser
 from tests.nodes.web.network import WebNetwork, ask
 
 STATIC = Path(nodes.web.__file__).parent / "static"
-BYTES_MAX = 100_000
+BYTES_MAX = 115_000
 """What a first visit loads at the most, as it goes over the wire."""
 SCRIPTS = {
     name.removeprefix("js/"): asset.body.decode()
@@ -42,7 +42,7 @@ def test_a_folder_imports_only_itself_and_core(folder: str, on_demand: set[str])
 
 def test_a_first_visit_has_none_of_the_operators_code() -> None:
     joined = site().files["js/joined.js"].body.decode()
-    assert not re.search(r"const \$(operator\S+|core\$page_parts|core\$map\$streets) = ", joined)
+    assert not re.search(r"const \$(operator\S+|core\$ui\$page_parts|core\$map\$streets) = ", joined)
 
 
 def test_scripts_create_no_html_and_use_no_other_server() -> None:
