@@ -65,6 +65,8 @@ class EventStream:
     """Distributes items to readers. A reader ``backlog`` items behind is disconnected and can resume by ``ver``.
 
     A reader counts until the connection has ended, because the reader's queue uses memory until then.
+
+    Each reader has a number and a queue. None in the queue ends the reader's stream.
     """
 
     def __init__(self, *, readers_max: int, backlog: int) -> None:
@@ -102,6 +104,7 @@ class EventStream:
             self._queue(StreamItem(BOOKINGS_CHANGED, node_id, node_id, data), numbers)
 
     def _queue(self, item: StreamItem, numbers: list[int]) -> None:
+        """Queue an item for the readers with these numbers. A reader whose queue is full is dropped instead."""
         for number in numbers:
             if self._readers[number].qsize() >= self._backlog:
                 self._lost.add(number)
@@ -123,26 +126,26 @@ class EventStream:
 
     @contextmanager
     def joined(
-        self, whose: str | None = None, whose_max: int = 0, interest: Interest | None = None
+        self, caller: str | None = None, caller_streams_max: int = 0, interest: Interest | None = None
     ) -> Generator[NextItem]:
         """Register a reader for the duration of the context, and provide a function that waits for the next item.
 
-        The function returns None when the stream is closed or the reader is too slow. ``whose`` names the reader's
-        principal, which may have ``whose_max`` streams; None: no limit. Raises ``NodeBusy``, or ``TooManyRequests`` if
-        the principal has too many streams.
+        The function returns None when the stream is closed or the reader is too slow. ``caller`` names the reader's
+        principal, which may have ``caller_streams_max`` streams; None: no limit. Raises ``NodeBusy``, or
+        ``TooManyRequests`` if the principal has too many streams.
         """
         if self._closed or len(self) >= self._readers_max:
             raise NodeBusy(f"{len(self)} event streams are open, the limit")
-        if whose is not None and self._streams_by_caller[whose] >= whose_max:
+        if caller is not None and self._streams_by_caller[caller] >= caller_streams_max:
             raise TooManyRequests(
-                f"the caller has {whose_max} event streams open, the limit", retry_after_s=_CLOSE_ONE_S
+                f"the caller has {caller_streams_max} event streams open, the limit", retry_after_s=_CLOSE_ONE_S
             )
         number = self._next
         self._next = self._next + 1
         queue: asyncio.Queue[StreamItem | None] = asyncio.Queue()
         self._readers[number] = queue
         self._interests[number] = interest or Interest()
-        with self._counted(whose):
+        with self._counted(caller):
             try:
                 yield queue.get
             finally:
@@ -151,18 +154,18 @@ class EventStream:
                 del self._interests[number]
 
     @contextmanager
-    def _counted(self, whose: str | None) -> Generator[None]:
+    def _counted(self, caller: str | None) -> Generator[None]:
         """Count an open stream of a caller while the context lasts. Streams of unnamed callers aren't counted."""
-        if whose is None:
+        if caller is None:
             yield
             return
-        self._streams_by_caller[whose] += 1
+        self._streams_by_caller[caller] += 1
         try:
             yield
         finally:
-            self._streams_by_caller[whose] -= 1
-            if not self._streams_by_caller[whose]:
-                del self._streams_by_caller[whose]
+            self._streams_by_caller[caller] -= 1
+            if not self._streams_by_caller[caller]:
+                del self._streams_by_caller[caller]
 
     def close(self) -> None:
         """End every stream after the items published so far."""
@@ -187,8 +190,8 @@ def event_id(history: str, item: StreamItem) -> str | None:
 
 def resume_ver(history: str, last_event_id: str) -> int:
     """Return the ``ver`` in the id of an event of this history; for any other id, a number above every ``ver``."""
-    whose, _, ver = last_event_id.rpartition(":")
-    is_own = whose == history and ver.isascii() and ver.isdecimal() and len(ver) <= 15
+    its_history, _, ver = last_event_id.rpartition(":")
+    is_own = its_history == history and ver.isascii() and ver.isdecimal() and len(ver) <= 15
     return int(ver) if is_own else _OF_ANOTHER_HISTORY
 
 
@@ -214,6 +217,11 @@ def restricted_event_item(node_id: str, journal_event: JournalEvent) -> StreamIt
 def _event_item(
     node_id: str, journal_event: JournalEvent, subject: str | None, names: Sequence[str], blank: Sequence[str] = ()
 ) -> StreamItem:
+    """Return the stream item of an event with only the members in ``names``. Those in ``blank`` are shown as null.
+
+    ``subject`` is the id of the point or trip, or None if the id must not be shown. ``witness`` is the subject's
+    version.
+    """
     event = journal_event.event
     shown = {name: None if name in blank else getattr(event, name) for name in names}
     if isinstance(event, (PointCreated, PointChanged)):

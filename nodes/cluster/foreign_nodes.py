@@ -10,7 +10,11 @@ KeyLimits = Callable[[], list[frozenset[str] | None]]
 
 
 class ForeignNodes:
-    """Tells other companies' nodes from this company's, and records the foreign nodes' claims."""
+    """Tells other companies' nodes from this company's, and records the foreign nodes' claims.
+
+    Companies are inferred from the keys for drivers and operators. ``_key_limits()`` has, for each such key, the set of
+    nodes at which the key is valid, or None for a key that is valid everywhere. Nodes in one set are one company.
+    """
 
     def __init__(self, node_id: str, key_limits: KeyLimits | None, has_terms: Callable[[str], bool]) -> None:
         """Keep the sources of evidence.
@@ -33,6 +37,8 @@ class ForeignNodes:
         if self._is_one_company(self._node_id, peer):
             return False
         limits = self._key_limits()
+        # An unlimited key may be this company's, so then only a peer that a limited key names is foreign. Otherwise
+        # every peer outside this node's sets is foreign, provided that there are keys.
         return self._is_one_company(peer) if None in limits else bool(limits)
 
     def is_other_company(self, peer: str) -> bool:

@@ -93,6 +93,7 @@ class Lease:
         await self.lock.release()
 
     async def _keep(self) -> None:
+        """Renew the lease at intervals, until it is revoked or a renewal fails."""
         try:
             while self._on_lost is not None:
                 await self._clock.sleep_s(self._limits.lease_renewal_s)
@@ -109,9 +110,9 @@ class Lease:
             await self.lock.renew()
         finally:
             timer.cancel()
-        if self._on_lost is None:
+        if self._on_lost is None:  # revoked during the renewal
             return
-        if self._supervisor.tasks and not self.is_valid:
+        if self._supervisor.tasks and not self.is_valid:  # the first renewal has no task, and no lease before it
             _log.warning("this process did not serve for a while: it was stalled, or its database confirmed no commit")
         self._until_s = sent_s + self._limits.lease_s
 
@@ -120,6 +121,7 @@ class Lease:
         self._lose(StoreFailed(self.lock.name, f"{waited}; check the server and its synchronous standby"))
 
     def _lose(self, error: StoreError) -> None:
+        """Revoke the lease and report its loss, unless the lease has been revoked before."""
         if (on_lost := self._on_lost) is not None:
             self.revoke()
             on_lost(error)

@@ -186,7 +186,7 @@ class Core:
             config.cluster,
             limits,
             hears_addresses=config.hears_addresses,
-            on_sign=events.view_outdated,
+            on_out_of_sync=events.view_outdated,
             on_claim=events.history_doubted,
             is_foreign=self.foreign_nodes.includes,
         )
@@ -280,7 +280,7 @@ class Core:
         events.durable.add(self._points_summary.on_durable)
         events.durable.add(self.replication.on_durable)
         events.durable.add(self.event_stream.on_durable)
-        events.view_outdated.add(self.anti_entropy.sign)
+        events.view_outdated.add(self.anti_entropy.schedule_sync)
         events.history_doubted.add(self.rollback_detector.suspect)
         events.member_changed.add(self.event_stream.on_member_changed)
         events.member_changed.add(self._on_member_changed)
@@ -330,6 +330,7 @@ class Core:
         return None if item is None else Response(200, orjson.dumps(item), item["witness"])
 
     async def _start_gossip(self) -> None:
+        """Start anti-entropy and, if there is a broker, the publisher and the subscriptions."""
         self.anti_entropy.start()  # without a broker, it is the only source of other nodes' points
         if self.publisher is not None and self.bus is not None:
             self.publisher.start()
@@ -364,6 +365,7 @@ class Core:
             self.peers.retry_now(node.node_id)
 
     def _on_store_failed(self, error: StoreError) -> None:
+        """Give up the lease, and complete ``failed``, upon which the process stops."""
         if self.lease is not None:
             if self.lease.is_released:  # the successor has ended this process's sessions
                 return
@@ -374,12 +376,14 @@ class Core:
             self.failed.set_result(error)
 
     def _on_fenced(self) -> None:
+        """Stop timers, pings and gossip, because a later process of this node has taken over."""
         self.actor.timers.stop()
         self.membership.prober.stop_sending()
         if self.bus is not None:
             self.supervisor.once("broker_disconnection", self.bus.stop)
 
     def _on_forked(self, reason: str) -> None:
+        """Stop timers and gossip, and tell the operator, because the database is an outdated copy."""
         _log.critical(
             "%s refuses requests, because its database is an outdated copy (a restored backup?): %s. Put the newer "
             "database back, or accept the loss: restart the other nodes, and then this node",

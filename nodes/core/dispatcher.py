@@ -206,6 +206,7 @@ class Dispatcher:
             raise RuntimeError(f"no handler is registered for {', '.join(missing)}")
 
     def _unhandled(self, kind: type) -> Route:
+        """Return the route of a kind that has no handler yet. Raises ``RuntimeError`` for any other kind."""
         route = self.routes.get(kind)
         if route is None:
             raise RuntimeError(f"{kind.__name__} is no kind of request; add it to Action in nodes/requests/actions.py")
@@ -326,6 +327,7 @@ class Dispatcher:
             raise NodeBusy("this node may have been frozen while the start waited; ask again", retry_after_s=WAKING_S)
 
     def _with_author(self, request: Request, forwarded_by: str | None) -> Request:
+        """Return the request with its author, if it is of a kind that records who has made it."""
         if not isinstance(request.action, Authored):
             return request
         is_from_foreign_node = forwarded_by is not None and self._membership.is_foreign(forwarded_by)
@@ -379,6 +381,7 @@ class Dispatcher:
         if known.forked is not None:
             raise Forked(owner, known.forked)
         request = without_needless_token(request, owner)
+        # Any node can announce ``url``. Only the owner itself can set ``stated_url``.
         url = known.stated_url if _is_confidential(request) and not known.is_configured else known.url
         if url is None:
             raise PeerUnreachable(owner, "its address is not known yet")
@@ -393,7 +396,8 @@ class Dispatcher:
         if is_problem(response, FORKED):
             mark_forked(self._view, known, "as the node itself reports", self._clock.now_ms())
         elif response.version is not None:
-            self._view.expect_epoch(owner, response.version[0])
+            epoch, _seq = response.version
+            self._view.expect_epoch(owner, epoch)
         return response
 
 
@@ -422,6 +426,7 @@ def _is_confidential(request: Request) -> bool:
 
 
 async def _run_followers(route: Route, request: Request) -> None:
+    """Call a route's followers in order, and wait for each that returns an awaitable."""
     for follower in route.followers:
         if (following := follower(request)) is not None:
             await following

@@ -53,7 +53,10 @@ class BookingsPage:
     @property
     def cursor(self) -> str | None:
         """The cursor of the next page."""
-        return None if self.following is None else f"{self.following[0]}_{self.following[1]}"
+        if self.following is None:
+            return None
+        made_ms, booking_id = self.following
+        return f"{made_ms}_{booking_id}"
 
     def respond(self) -> Response:
         """Return the page as a response."""
@@ -98,11 +101,13 @@ class DriverBookings:
         """
         with self._node_actor.count_request():
             await self._node_actor.flushed()
+            # One more than the limit shows whether another page follows.
             found = await self._store.read(list_bookings, replace(query, limit=query.limit + 1))
         items = [self._json(booking) for booking in found[: query.limit]]
         return BookingsPage(items, _cursor(query.kind, items[-1]) if len(found) > query.limit else None, [])
 
     def _json(self, booking: DriverBooking) -> Json:
+        """Return a booking as the API shows it. A session is shown as of now, if its point is known."""
         if isinstance(booking, Reservation):
             return reservation_json(booking, self._node_actor.point(booking.point_id))
         if not isinstance(booking, Session):

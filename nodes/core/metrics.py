@@ -105,7 +105,11 @@ _PROCESS = _Process(registry=None)
 
 
 class _Responses(Collector):
-    """Counts responses and their durations, in plain numbers because this is on the hot path."""
+    """Counts responses and their durations, in plain numbers because this is on the hot path.
+
+    A *series* has a count for each bucket of ``_SECONDS``, then the count of slower responses, and last the sum of
+    seconds.
+    """
 
     def __init__(self) -> None:
         self._series: defaultdict[tuple[str, int], list[float]] = defaultdict(lambda: [0] * (len(_SECONDS) + 2))
@@ -115,11 +119,13 @@ class _Responses(Collector):
         """
 
     def add(self, operation: str, status: int, seconds: float) -> None:
+        """Count a response in the bucket of its duration."""
         series = self._series[operation, status]
         series[bisect_left(_SECONDS, seconds)] += 1
         series[-1] += seconds
 
     def collect(self) -> Iterable[Metric]:
+        """Yield the responses by operation and status, and a histogram of their durations by operation."""
         responses = CounterMetricFamily("recarga_answers", "Responses sent", labels=["operation", "status"])
         by_operation: defaultdict[str, list[list[float]]] = defaultdict(list)
         for (operation, status), series in sorted(self._series.items()):
@@ -146,6 +152,7 @@ class _Refusals(Collector):
         self._counts[reason] += 1
 
     def collect(self) -> Iterable[Metric]:
+        """Yield the number of rejected requests by reason."""
         refused = CounterMetricFamily(
             "recarga_refused", "Requests rejected by authentication or a rate limit", labels=["reason"]
         )
@@ -161,6 +168,7 @@ class _Turns(Collector):
         self._fair_queue = fair_queue
 
     def collect(self) -> Iterable[Metric]:
+        """Yield the fair queue's delays, waiting time and refusals, each by the class of callers."""
         queue = self._fair_queue
         for name, text, amounts in (
             (
@@ -184,6 +192,7 @@ class _State(Collector):
         self._node = node
 
     def collect(self) -> Iterable[Metric]:
+        """Yield the metrics of the process, the requests, the journal, the features and the cluster."""
         node = self._node
         node_actor = self._node.actor
         journal = self._node.actor.journal
@@ -256,6 +265,7 @@ class _State(Collector):
             yield counter("recarga_gossip_failed", "Failed attempts to publish gossip", node.publisher.failed)
 
     def _broker_refusals(self) -> Metric:
+        """Return a gauge for each kind of refusal, which is 1 for the broker's present refusal."""
         family = GaugeMetricFamily(
             "recarga_broker_refused",
             "1 while the MQTT broker refuses the node's login, connection, subscription or some of its messages",
@@ -267,6 +277,7 @@ class _State(Collector):
         return family
 
     def _stale_seconds(self) -> Metric:
+        """Return, for each peer that isn't removed, for how long its points have been stale."""
         family = GaugeMetricFamily(
             "recarga_peer_stale_seconds",
             "Time for which this node has shown a peer's points as stale; 0 while the points are current",
@@ -278,6 +289,7 @@ class _State(Collector):
         return family
 
     def _breakers(self) -> Iterable[Metric]:
+        """Return the state, the openings and the rejected requests of each peer's circuit breaker."""
         state = GaugeMetricFamily(
             "recarga_peer_breaker",
             "Circuit breaker of each peer: 1 for its present state, 0 for the others",
@@ -304,6 +316,7 @@ class _Points(Collector):
         self._counts = Counter(statuses)
 
     def collect(self) -> Iterable[Metric]:
+        """Yield the number of points for every status, also where it is 0."""
         family = GaugeMetricFamily("recarga_points", "Own points", labels=["status"])
         for status in PointStatus:
             family.add_metric([status], self._counts[status])

@@ -1,4 +1,8 @@
-"""A driver who asks a node for any point of a site, and perhaps waits in its line."""
+"""A driver who asks a node for any point of a site, and perhaps waits in its line.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
+"""
 
 from collections.abc import Generator
 from typing import Any
@@ -123,6 +127,7 @@ class Asker:
         return (yield from self._driver.read(reservation_id))
 
     def _pause(self, until_s: float) -> Generator[Event, Any]:
+        """Wait until the next check of the app: in time for a reservation that was made, or when a vehicle leaves."""
         client = self._driver.client
         no_show_s = client.city.by_id[self._point_id].term_ms("no_show_s") / 1000
         shortest_s, longest_s = _PAUSE_S

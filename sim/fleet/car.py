@@ -1,4 +1,11 @@
-"""``Car``: the calls with which a user's own behaviour steers one vehicle."""
+"""``Car``: the calls with which a user's own behaviour steers one vehicle.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
+
+A driver sends one request at a time. A behaviour's calls may overlap, so each call gets a *lane*: a ``Driver`` of its
+own.
+"""
 
 from collections.abc import Generator
 from dataclasses import dataclass, field
@@ -177,6 +184,7 @@ class Car:
         return self.env.timeout(seconds)
 
     def _call(self, steps: Generator[Event, Any, Any]) -> Call:
+        """Run a call's steps as a process, which the record lists until it ends."""
         call = Call(self.env, steps)
         self._record.calls.append(call)
         call.callbacks.append(self._end_call)
@@ -202,6 +210,7 @@ class Car:
         return self._record.held.get(reservation.body["id"]) or dict(reservation.body)
 
     def _search(self) -> Generator[Event, Any, list[str]]:
+        """Return the points that are free now. A search in vain is recorded as the start of the driver's wait."""
         asked_s = self.env.now
         free = yield from self._new_lane().find_points(asked_s)
         if not free:
@@ -209,6 +218,7 @@ class Car:
         return free
 
     def _reserve(self, point_id: str, window: Json, start_s: float, wished_s: float) -> Generator[Event, Any, Reply]:
+        """Reserve a window that begins at ``start_s``, and record its delay after the first wish, ``wished_s``."""
         value = {"driver_id": self._driver.id, **window}
         reply = yield from self._send("reserve", point_id, Reserve(**value), value)
         self._record.denied_s = inf if reply.ok else min(self._record.denied_s, wished_s)

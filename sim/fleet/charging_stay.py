@@ -1,4 +1,11 @@
-"""A charging session as the driver experiences it: plug in with a reservation, charge, unplug."""
+"""A charging session as the driver experiences it: plug in with a reservation, charge, unplug.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
+
+``limited_by`` collects the scenario keys that limited a visit, so that the report can name them. ``drain_s`` is the key
+for a visit that the run's closing has cut short.
+"""
 
 import math
 from collections.abc import Generator, Iterator
@@ -89,8 +96,9 @@ def _whole_wh(intake: Intake, now_s: float) -> int:
 
 def _pauses(segments: list[Segment], from_s: float, until_s: float) -> list[tuple[float, float]]:
     """Return the intervals between ``from_s`` and ``until_s`` in which no power flowed."""
-    begins = (from_s, *(segment[1] for segment in segments))
-    ends = (*(segment[0] for segment in segments), until_s)
+    # A pause begins where a segment of power ends, and ends where the next segment begins.
+    begins = (from_s, *(end_s for _, end_s, *_ in segments))
+    ends = (*(begin_s for begin_s, *_ in segments), until_s)
     return [(begin_s, end_s) for begin_s, end_s in zip(begins, ends, strict=True) if end_s - begin_s >= _IDLE_MIN_S]
 
 
@@ -101,7 +109,7 @@ class Stay:
         self.driver = driver
         self._charges: dict[str, Charge] = {}
         """Cached results of ``charge_of``, by point."""
-        self._came_s: float | None = None
+        self._arrived_s: float | None = None
         """When the driver came to the last reserved point."""
 
     def arrive(self, reservation: Json, until_s: float) -> Generator[Event, Any, RequestOutcome]:
@@ -112,9 +120,8 @@ class Stay:
         driver = self.driver
         arrival_s = driver.simulated_s(reservation["start_ms"]) + driver.plan.lateness_s
         yield from driver.wait(arrival_s - driver.now_s)
-        came_s = driver.now_s
+        self._arrived_s = driver.now_s
         charge = self.charge_of(reservation["point_id"])
-        self._came_s = came_s
         needs = stated_needs(driver, reservation["point_id"], reservation["end_ms"], charge.target_wh)
         action = StartReservation(reservation["id"], driver.id, charge.room_wh, **needs)
         value = {"reservation_id": reservation["id"], "max_energy_wh": charge.room_wh}
@@ -127,22 +134,23 @@ class Stay:
                 return outcome
             body = outcome.body if isinstance(outcome.body, dict) else {}
             if outcome.error == "reservation-over":
-                self._note_lateness(reservation, came_s)
+                self._note_lateness(reservation, self._arrived_s)
+            # A refusal may name when to try again: when the point will be free, or when the window allows a start.
             retry_ms = body.get("free_from_ms") or body.get("start_from_ms")
             if retry_ms is None or driver.simulated_s(retry_ms) > until_s:
                 return outcome
             yield from driver.wait(max(1.0, driver.simulated_s(retry_ms) - driver.now_s))
-        driver.limited_by.add("drain_s")
+        driver.limited_by.add("drain_s")  # the run has closed before the driver could plug in
         return CLOSING
 
-    def _note_lateness(self, reservation: Json, came_s: float) -> None:
+    def _note_lateness(self, reservation: Json, arrived_s: float) -> None:
         """Record the scenario key that made the driver too late, if any.
 
         The key is ``lateness_s`` if the window was already over, or else the point's term ``no_show_s``.
         """
         driver = self.driver
         point = driver.client.city.by_id.get(reservation["point_id"])
-        came_ms = driver.civil_ms(came_s)
+        came_ms = driver.civil_ms(arrived_s)
         if came_ms >= reservation["end_ms"]:
             driver.limited_by.add("lateness_s")
         elif point is not None and came_ms >= reservation["start_ms"] + point.term_ms("no_show_s"):
@@ -151,7 +159,7 @@ class Stay:
     @property
     def wanted_wh(self) -> int:
         """Energy that the driver would charge, if a point and time are available."""
-        return self.charge_of("").target_wh
+        return self.charge_of("").target_wh  # at no point in particular
 
     def charge_and_leave(self, session: Json, end_civil_s: float, waited_s: float) -> Generator[Event, Any]:
         """Charge in a session that has begun, unplug, and record the vehicle's outcome."""
@@ -182,6 +190,7 @@ class Stay:
         leaves_when_full = plan.leaves_when_full and not overstay_s
         if point_id in client.stations:
             return (yield from self._charge_at_station(session, window_end_s, leaves_s, leaves_when_full))
+        # 1. Charge. A driver who stays on, at a point with a tariff, reports when the vehicle is full, and waits again.
         intake = charge.intake(plugged_s)
         has_tariff = point_id in client.city.prices
         tells_idle = has_tariff and plan.tells_idle and not leaves_when_full
@@ -194,6 +203,7 @@ class Stay:
             leaves_s = self._leaves_idle_s(point_id, plugged_s, leaves_s, intake.full_s)
             if driver.now_s < leaves_s and (yield from self._send_reading(session, intake, "idle")):
                 yield from self._stay_plugged(session, intake, supply, window_end_s, leaves_s, when_full=False)
+        # 2. Unplug, and record what limited the stay.
         unplugged_s = driver.now_s
         energy_wh = _whole_wh(intake, driver.now_s)
         if supply is not None:
@@ -204,6 +214,7 @@ class Stay:
         self._note_stay(
             session, (plugged_s, window_end_s, leaves_s), energy_wh, intake.full_s, is_shared=supply is not None
         )
+        # 3. Stop the session, and log the power that has flowed.
         request = Request(point_id, Stop(session["id"], energy_wh, driver.id), driver.new_key())
         outcome = yield from driver.send_with_retries("stop", request, {"id": session["id"], "energy_wh": energy_wh})
         client.queue.freed(point_id)
@@ -227,8 +238,8 @@ class Stay:
         point_id = session["point_id"]
         charge = self.charge_of(point_id)
         plugged_s = driver.now_s
-        came_s = min(plugged_s, plan.wished_s if self._came_s is None else self._came_s)
-        visit = Visit(plan.vehicle, plan.class_name, charge.target_wh, came_s, window_end_s)
+        arrived_s = min(plugged_s, plan.wished_s if self._arrived_s is None else self._arrived_s)
+        visit = Visit(plan.vehicle, plan.class_name, charge.target_wh, arrived_s, window_end_s)
         stay = StationStay(driver, point_id, charge.battery, visit, charge.phases)
         avoids_fee = not when_full and plan.idle_fee_delay_s < math.inf and point_id in driver.client.city.prices
         leaves_idle_s = partial(self._leaves_idle_s, point_id, plugged_s, leaves_s) if avoids_fee else None
@@ -298,6 +309,8 @@ class Stay:
         if client.closing.triggered and unplugged_s < done_s:
             driver.limited_by.add("drain_s")
         elif unplugged_s >= leaves_s and not is_satisfied(energy_wh, charge.target_wh):
+            # The driver leaves with too little. What the full power would have given tells whether the site's limit or
+            # the time was short.
             unlimited_wh = charge.energy_wh(unplugged_s - plugged_s) if is_shared else energy_wh
             if unlimited_wh > energy_wh + 1:
                 driver.limited_by.add("power")
@@ -376,6 +389,7 @@ class Stay:
         unplugged_s: float,
         segments: list[Segment],
     ) -> None:
+        """Note that the vehicle has charged, and write the stay to the power log if the point belongs to a site."""
         plan = self.driver.plan
         client = self.driver.client
         battery = charge.battery
@@ -386,7 +400,7 @@ class Stay:
                 point_id,
                 plan.vehicle,
                 plan.class_name,
-                arrival_s=min(plugged_s, plan.wished_s if self._came_s is None else self._came_s),
+                arrival_s=min(plugged_s, plan.wished_s if self._arrived_s is None else self._arrived_s),
                 plugged_s=plugged_s,
                 departure_s=planned_s,
                 unplugged_s=unplugged_s,

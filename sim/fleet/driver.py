@@ -1,4 +1,11 @@
-"""The actions that all drivers share: request with retries, search, wait."""
+"""The actions that all drivers share: request with retries, search, wait.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
+
+``limited_by`` collects the scenario keys that limited a visit, so that the report can name them. ``drain_s`` is the key
+for a visit that the run's closing has cut short.
+"""
 
 from collections.abc import Callable, Generator, Hashable, Iterable
 from functools import cached_property
@@ -45,6 +52,9 @@ class Driver:
         points = yield from driver.find_points(start_s)
         request = Request(points[0], Reserve(driver.id, start_ms, end_ms), driver.new_key())
         outcome = yield from driver.send_with_retries("reserve", request, value)
+
+    ``_home`` is the driver's company, if the scenario has companies. ``_observed`` has the points' versions that the
+    driver saw last (``witness`` in a response), which the history records with a reservation.
     """
 
     def __init__(self, plan: Plan, client: FleetClient, lane: int = 0) -> None:
@@ -257,6 +267,10 @@ class Driver:
         return self._read_search(outcome, elsewhere=elsewhere)
 
     def _send_search(self, start_s: float | None, *, elsewhere: bool) -> Event:
+        """Send a search around the driver's place: within the driver's site, or else within ``look_radius_m``.
+
+        With ``start_s``, the search asks for points that are free for the stay from then on.
+        """
         plan = self.plan
         client = self.client
         if plan.site is None or elsewhere:
@@ -289,7 +303,7 @@ class Driver:
             now_ms = client.civil_ms()
             usable = set(ids)
             self._observed = {
-                item["id"]: (version[0], version[1], now_ms)
+                item["id"]: (*version, now_ms)
                 for item in items
                 if item["id"] in usable and (version := item.get("witness"))
             }
@@ -363,10 +377,11 @@ class Driver:
         if self.plan.site is not None:
             facts["site"] = self.plan.site.name
         if self.plan.own is not None:
-            facts["own"], self.energy_wh = self.plan.own, facts.get("energy_wh", 0)
-            if not self.plan.soc:
+            facts["own"] = self.plan.own
+            self.energy_wh = facts.get("energy_wh", 0)
+            if not self.plan.soc:  # the day's use has emptied the battery
                 self.limited_by.add("daily_wh")
-        if self.plan.books_only:
+        if self.plan.books_only:  # such a driver never meant to charge
             facts["books_only"] = True
             facts.pop("wanted_wh", None)
             self.limited_by.discard("drain_s")
@@ -380,6 +395,10 @@ class Driver:
             self._log_visit_without_charger(facts["wanted_wh"], ended_s or self.now_s)
 
     def _log_visit_without_charger(self, wanted_wh: int | None, ended_s: float) -> None:
+        """Write a visit that got no charger to the power log, so that its unmet demand counts at a site.
+
+        That site is the driver's own, or else the site of the recorded or the nearest point.
+        """
         plan = self.plan
         city = self.client.city
         if not city.power_sites:
@@ -387,6 +406,7 @@ class Driver:
         if plan.site is not None:
             name = plan.site.name
         elif plan.station is None and len(city.power_sites) == len(city.sites) + 1:
+            # All points outside the scenario's sites form one further site, so no search for the nearest is needed.
             name = city.power_sites[-1].name
         else:
             point_id = plan.station or min(city.points, key=lambda point: plan.place.distance_m(point.place)).id

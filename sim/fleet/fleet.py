@@ -115,6 +115,7 @@ class Fleet:
         self._part = (0, 1)  # this process's index among the processes that share the fleet, and their number
 
     def _visit_bounds(self) -> VisitBounds:
+        """Return the bounds of the visits' lengths and leads, from the vehicle classes or from the recorded sessions."""
         fleet = self._scenario.fleet
         time = self._scenario.time
         if fleet.replay is None:
@@ -159,6 +160,7 @@ class Fleet:
         """
         self._part = (index, count)
         plans = _drawn_ahead(self._plans(range(index, self.numbers, count)))
+        # Taking the first plan makes the lazy generators draw and sort the arrivals.
         self._prepared = chain(list(islice(plans, 1)), plans)
 
     def start(self, client: FleetClient) -> Event:
@@ -194,6 +196,7 @@ class Fleet:
         yield from merge(self._drawn_plans(only), own, key=lambda plan: plan.arrival_s)
 
     def _drawn_plans(self, only: Container[int] | None) -> Iterator[Plan]:
+        """Yield the plans of the fleet's vehicles and of the sites' visitors, by arrival. ``only`` selects vehicles."""
         scenario = self._scenario
         duration_s = scenario.time.duration_s
         randomness = self._randomness
@@ -210,6 +213,8 @@ class Fleet:
         return self._visitors[at - 1] if at else None
 
     def _send_off(self, client: FleetClient) -> Generator[Event, Any]:
+        """Start each vehicle's process at its arrival time, until the run closes. Then wait until all have ended."""
+
         def come_back(plan: Plan, previous: Process | None) -> Generator[Event, Any, tuple[Plan, int]]:
             """Run one stay of a site's own vehicle, after the vehicle's previous stay is over."""
             if previous is not None:
@@ -249,6 +254,7 @@ def _drawn_ahead(plans: Iterator[Plan]) -> Iterator[Plan]:
 
 
 def _new_vehicle(plan: Plan, client: FleetClient) -> Vehicle:
+    """Return the vehicle that plays a plan."""
     from sim.fleet.vehicle import Vehicle  # with all requests of nodes, which checking a scenario does not need
 
     return Vehicle(plan, client)

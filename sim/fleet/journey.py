@@ -1,5 +1,8 @@
 """A driver on a trip with several stops, which are reserved all or none: plan it, then travel, cancel or not show
 up.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
 """
 
 from collections.abc import Generator
@@ -30,6 +33,8 @@ class Itinerary:
     """The stops that a driver asks for, adapted after each refusal.
 
     Stops are at points of different companies, in consecutive windows with time to drive in between.
+
+    ``at`` is a stop's index in the trip.
     """
 
     def __init__(self, driver: Driver, rng: Random) -> None:
@@ -188,6 +193,7 @@ class Journey:
         )
         value = {"id": trip["id"], "driver_id": driver.id}
         outcome = yield from driver.send_with_retries("cancel_trip", request, value)
+        # While the node is still cancelling (202), the same request polls for the result.
         for _ in range(_POLLS_MAX):
             if not outcome.is_under_way:
                 break
@@ -231,7 +237,7 @@ class Journey:
     @property
     def _wanted_wh(self) -> int:
         """Energy that the driver would charge at one stop, if a point and time are available."""
-        return self._stay.charge_of("").target_wh
+        return self._stay.wanted_wh
 
     def _cancel_stop(self, stop: Json) -> Generator[Event, Any]:
         """Cancel one stop; the others remain reserved."""

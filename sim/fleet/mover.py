@@ -1,4 +1,8 @@
-"""A driver who moves or extends a reservation."""
+"""A driver who moves or extends a reservation.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
+"""
 
 from collections.abc import Generator
 from typing import Any
@@ -15,7 +19,7 @@ _EARLIER_SHARE = 0.25
 """Share of the moves that go to an earlier time. Moves that go neither later nor earlier extend the window."""
 _SAME_END_SHARE = 0.3
 """Share of the drivers who come earlier that name only the new start, and so keep the end."""
-_AGAIN_SHARE = 0.5
+_EXTENDS_CHARGE_SHARE = 0.5
 """Share of drivers who, after moving a reservation, also extend the running charge."""
 _DELAYED_SHARE = 0.5
 """Share of an exploration's moves that overtake an earlier request from the driver's other device."""
@@ -25,6 +29,8 @@ class Mover:
     """Moves or extends a reserved window by up to the window's length.
 
     After a refusal, or without a response, the driver keeps to the old window.
+
+    ``on_grid`` rounds a time up to the scenario's grid of windows, if there is one.
     """
 
     def __init__(self, driver: Driver) -> None:
@@ -77,10 +83,13 @@ class Mover:
 
         Return the window's end.
         """
-        if self._rng.random() >= _AGAIN_SHARE:
+        if self._rng.random() >= _EXTENDS_CHARGE_SHARE:
             return end_ms
         window = {"end_ms": end_ms + self._rng.randint(1, max(1, end_ms - session["started_ms"]))}
-        version = session["witness"][1] if self._has_versions else None  # the start has changed the reservation, too
+        version = None
+        if self._has_versions:
+            # The start has changed the reservation too, whose version is now the point's sequence number at the start.
+            _epoch, version = session["witness"]
         moved = yield from self._ask(session["reservation_id"], version, window)
         return end_ms if moved is None else int(moved["end_ms"])
 

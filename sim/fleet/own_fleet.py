@@ -1,4 +1,8 @@
-"""A site's own vehicles, which return every day or by a timetable. Energy not charged carries over to the next stay."""
+"""A site's own vehicles, which return every day or by a timetable. Energy not charged carries over to the next stay.
+
+A *duty* is a trip of the timetable, from ``out_s`` until ``back_s``. A vehicle's ``kind`` is its class, and ``soc`` its
+state of charge from 0 to 1.
+"""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

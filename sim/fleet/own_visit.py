@@ -1,4 +1,8 @@
-"""The visit of a vehicle that a user's own behaviour steers."""
+"""The visit of a vehicle that a user's own behaviour steers.
+
+``limited_by`` collects the scenario keys that limited a visit, so that the report can name them. ``drain_s`` is the key
+for a visit that the run's closing has cut short.
+"""
 
 from collections.abc import Callable, Generator
 from typing import Any
@@ -28,7 +32,11 @@ _WITHOUT_HABITS: Json = {
 
 
 class OwnVisit:
-    """Starts a behaviour as a SimPy process, and records the vehicle's outcome from the behaviour's calls."""
+    """Starts a behaviour as a SimPy process, and records the vehicle's outcome from the behaviour's calls.
+
+    In the record, ``delays_s`` has an entry for each reservation that was granted, and ``held`` for each that isn't
+    cancelled.
+    """
 
     def __init__(self, driver: Driver, address: str, behaviour: Callable[[Car], Generator[Any, Any, Any]]) -> None:
         driver.plan = replaced(driver.plan, **_WITHOUT_HABITS)
@@ -61,9 +69,11 @@ class OwnVisit:
         self._record_outcome()
 
     def _record_outcome(self) -> None:
+        """Record how the vehicle ended, with the behaviour's first wish in place of the drawn plan."""
         driver = self._driver
         wish = self._record.first_wish
         driver.plan = wish or driver.plan
+        # A behaviour ignores these keys, so they have limited nothing.
         driver.limited_by -= _WITHOUT_HABITS.keys()
         outcome, facts = self._outcome()
         facts.setdefault("wished_ms", wish and driver.civil_ms(wish.wished_s))

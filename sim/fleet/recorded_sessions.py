@@ -57,6 +57,7 @@ All replications of a sweep read the same file.
 
 
 def _read_sessions(replay: Replay, warnings: list[str] | None) -> list[RecordedSession]:
+    """Read and check the replay's file, without the cache. Return the sessions by arrival. Raises ``DocumentError``."""
     file = read_session_file(replay)
     path = Path(replay.path)
     if file.problems and replay.invalid_rows == "reject":
@@ -97,7 +98,7 @@ def _with_connectors(sessions: list[RecordedSession]) -> list[RecordedSession]:
     for session in sessions:
         connectors = free_at.setdefault(point_name(session), [])
         number = next((at for at, free in enumerate(connectors) if free <= session.arrival), len(connectors))
-        connectors[number : number + 1] = [session.departure]
+        connectors[number : number + 1] = [session.departure]  # replaces the time, or appends a new connector
         other = replace(session, connector=f"{session.connector} {number + 1}".strip()) if number else session
         if number and slug_from(point_name(other)) in names:
             other = replace(other, connector=f"{other.connector}b")  # the file has "Yard 2" beside "Yard"
@@ -118,7 +119,7 @@ def network_for(sessions: list[RecordedSession], replay: Replay, network: Networ
     if replay.site is not None:  # its chargers are as the scenario describes them
         return network
     network = _without_default_prices(network)
-    if replay.format == "acn":  # as scenarios were written for
+    if replay.format == "acn":  # existing scenarios with this format rely on their own powers and terms
         return network
     stays_s = [(session.departure - session.arrival).total_seconds() for session in sessions]
     changes: dict[str, object] = {}

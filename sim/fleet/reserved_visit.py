@@ -1,4 +1,8 @@
-"""The ordinary visit: search, reserve, drive, plug in, charge, leave; or give up on the way."""
+"""The ordinary visit: search, reserve, drive, plug in, charge, leave; or give up on the way.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
+"""
 
 from collections.abc import Generator
 from typing import Any
@@ -19,7 +23,10 @@ _WINDOW_TAKEN = "window-taken"
 
 
 class ReservedVisit:
-    """The visit of a driver who reserves a single point. The methods are parts of the vehicle's SimPy process."""
+    """The visit of a driver who reserves a single point. The methods are parts of the vehicle's SimPy process.
+
+    ``on_grid`` rounds a time up to the scenario's grid of windows, if there is one.
+    """
 
     def __init__(self, driver: Driver, stay: Stay) -> None:
         self._driver = driver
@@ -102,6 +109,7 @@ class ReservedVisit:
         return city.choose(seen, self._client.scenario.fleet.candidates, self._driver.rng)
 
     def _reserve(self, point_id: str, start_s: float) -> Generator[Event, Any, RequestOutcome]:
+        """Ask once for a point from ``start_s`` on. If its owner is busy or unreachable, the driver doesn't insist."""
         driver = self._driver
         driver.attempts += 1
         start_ms = driver.on_grid(driver.civil_ms(start_s))
@@ -165,6 +173,7 @@ class ReservedVisit:
         return reservation, started
 
     def _leave_without_charge(self, started: RequestOutcome) -> None:
+        """Record the outcome of a driver whose start was refused or unanswered, or came after the run's closing."""
         failure = "refused_at_start" if started.kind == "fail" else "lost"
         outcome = "left" if started is CLOSING else failure
         self._driver.end(outcome, error=started.error, wanted_wh=self._stay.wanted_wh)
@@ -182,6 +191,7 @@ class AskingVisit(ReservedVisit):
         return None if self._asker.has_left else reservation
 
     def _give_up(self) -> None:
+        """Record that the driver got no reservation. Leaving the line by choice counts as a cancellation."""
         if self._asker.has_left:
             self._driver.end("canceled")
         else:

@@ -88,9 +88,11 @@ class StationStay:
         vehicle.curve = self._curve
         station.charging.refresh()
         while stays() and not (when_full and self._missing_wh() <= 0):
+            # The vehicle can't be full sooner than at its highest power, so the driver needn't look before.
             soonest_s = self._missing_wh() / min(vehicle.power_w, self._connector.power_w) * 3_600
             yield from driver.wait(min(max(_LOOK_S, soonest_s) if when_full else inf, leaves_s - driver.now_s))
         if self._missing_wh() <= 0 and vehicle.flows:
+            # The vehicle was full when its last flow of energy ended, which the driver notices only later.
             self.full_s = driver.now_s - (station.clock.now_ms() - vehicle.flows[-1].until_ms) / 1_000
             if leaves_idle_s is not None:
                 yield from driver.wait(leaves_idle_s(self.full_s) - driver.now_s)
@@ -100,7 +102,7 @@ class StationStay:
     def wait_for_bill(self) -> Generator[Event, Any]:
         """Give the station some seconds to report the end."""
         for pause_s in _DELIVERY_S:
-            if self._station.memory.messages:
+            if self._station.memory.messages:  # not yet delivered to the node
                 yield self._driver.client.environment.timeout(pause_s)
 
     def _missing_wh(self) -> float:

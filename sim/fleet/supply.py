@@ -29,6 +29,9 @@ class LimitFollower:
     """Polls the node for a session's power limit and applies the limit, for a charging point without a station.
 
     These requests are not in the history.
+
+    A limit (``power``) allows ``limit_w`` until ``until_ms``, and ``then_w`` afterwards. Its ``version`` tells new
+    limits from old.
     """
 
     def __init__(
@@ -81,13 +84,14 @@ class LimitFollower:
         return power
 
     def _apply(self, power: Json) -> None:
+        """Put a new limit into force, and set a timer for its expiry."""
         self._applied = power["version"]
         left_s = inf if power["until_ms"] is None else self._driver.simulated_s(power["until_ms"]) - self._driver.now_s
         self._offer(power["limit_w"] if left_s > 0 else power["then_w"])
         if 0 < left_s < inf:
-            self._environment.timeout(left_s).callbacks.append(partial(self._fall, power))
+            self._environment.timeout(left_s).callbacks.append(partial(self._on_limit_expired, power))
 
-    def _fall(self, power: Json, _: Event) -> None:
+    def _on_limit_expired(self, power: Json, _: Event) -> None:
         if power["version"] == self._applied:
             self._offer(power["then_w"])
 
@@ -100,9 +104,12 @@ class LimitFollower:
         before_s = self._intake.full_s
         intake.offer(now_s, watts * self._phase_share)
         if now_s < intake.full_s < inf and intake.full_s != before_s:
-            self._environment.timeout(intake.full_s - now_s).callbacks.append(partial(self._is_full, intake.full_s))
+            self._environment.timeout(intake.full_s - now_s).callbacks.append(
+                partial(self._on_full_timer, intake.full_s)
+            )
 
-    def _is_full(self, full_s: float, _: Event) -> None:
+    def _on_full_timer(self, full_s: float, _: Event) -> None:
+        """Announce that the vehicle is full, unless a later offer has changed that time, or the vehicle has left."""
         if self._is_plugged and self._intake.full_s == full_s and not self._full.triggered:
             self._intake.full_s = self._driver.now_s  # they may differ by rounding
             self._full.succeed()

@@ -1,4 +1,8 @@
-"""A driver's open tab of the web client, which reads their lists."""
+"""A driver's open tab of the web client, which reads their lists.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
+"""
 
 from collections.abc import Generator
 from contextlib import ExitStack

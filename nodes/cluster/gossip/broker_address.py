@@ -125,6 +125,7 @@ def _split_urls(text: str) -> list[str]:
 
 
 def _is_valid(url: str) -> bool:
+    """Whether a text is a complete URL of a broker."""
     try:
         BrokerAddress.parse(url)
     except ConfigError:

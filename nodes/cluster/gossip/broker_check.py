@@ -90,11 +90,13 @@ class CheckClient:
         return b""
 
     def _on_message(self, message: Message) -> None:
+        """Queue an arriving message. If the queue is full, the oldest message is dropped."""
         if self._arrived.full():
             self._arrived.get_nowait()
         self._arrived.put_nowait(message)
 
     async def _wait_for(self, payload: bytes) -> Message | None:
+        """Return the next message with this payload, skipping all others. None if it doesn't come within ``_ECHO_S``."""
         with suppress(TimeoutError):
             async with asyncio.timeout(_ECHO_S):
                 while True:
@@ -105,6 +107,7 @@ class CheckClient:
 
     @asynccontextmanager
     async def _reporting_hang_up(self) -> AsyncIterator[None]:
+        """Turn an ``MqttError`` into ``NotDelivered`` if the broker has closed the connection, which is a refusal."""
         try:
             yield
         except MqttError as error:

@@ -79,6 +79,7 @@ class BrokerConnection:
         self._client._disconnected.add_done_callback(self._on_disconnected)
         self._client._client.__class__ = BoundedPaho  # aiomqtt has no argument for it
         self._paho = cast("BoundedPaho", self._client._client)
+        # A PUBLISH has the topic's length, the topic, the packet's id and the payload. One more byte shows excess.
         self._paho.packet_bytes_max = 2 + _TOPIC_BYTES_MAX + 2 + limits.gossip_bytes_max + 1
         self._paho.connect_timeout = limits.broker_timeout_s
         self._paho.on_message = self._on_message
@@ -181,11 +182,16 @@ class BrokerConnection:
         self._socket.close()
 
     async def _unless_ended[T](self, call: asyncio.Future[T]) -> T:
+        """Return a call's result. Raises ``MqttError`` if the connection ends first, or the broker falls silent."""
         call.add_done_callback(_retrieve)
         try:
             either: list[asyncio.Future[Any]] = [call, self.ended]
             left_s = self._silence_s
-            while not (await asyncio.wait(either, timeout=left_s, return_when=asyncio.FIRST_COMPLETED))[0]:
+            while True:
+                done, _ = await asyncio.wait(either, timeout=left_s, return_when=asyncio.FIRST_COMPLETED)
+                if done:
+                    break
+                # Any bytes from the broker restart the time limit.
                 left_s = self._paho.heard_s + self._silence_s - time.monotonic()
                 if left_s <= 0:
                     raise MqttError("the broker does not respond")
@@ -196,6 +202,7 @@ class BrokerConnection:
             call.cancel()
 
     def _end(self, reason: str) -> None:
+        """Record the end of the connection, which fails all waiting calls. The first reason stays."""
         if self.ended.done():
             return
         self.ended.set_result(reason)

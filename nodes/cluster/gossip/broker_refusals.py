@@ -37,6 +37,9 @@ class RefusalTracker:
 
     MQTT 3.1.1 has no way to refuse a message, and Mosquitto grants subscriptions forbidden by the access list. So the
     first message that the client publishes to a subscribed topic has to come back.
+
+    That message is the *probe*, and its return the *echo*. A *misfit* is a refusal found by the separate check of the
+    broker. ``_logged`` is the problem that was logged last: a refusal, or the text of a failed connection.
     """
 
     def __init__(self, broker: str) -> None:
@@ -56,7 +59,7 @@ class RefusalTracker:
         self._logged: BrokerRefusal | str | None = None
         """The last logged problem; None if there is no problem."""
         self._awaits_echo = False
-        self._is_behind = False
+        self._has_retained_backlog = False
         """Whether retained messages have arrived since the last check: the echo is queued behind such messages."""
         self._probe: Message | None = None
         """The message whose echo is awaited."""
@@ -131,7 +134,10 @@ class RefusalTracker:
         self._probe = None
         if refused:
             self._refuse(Refused.SUBSCRIPTION, ", ".join(refused))
-        elif not (isinstance(self._logged, BrokerRefusal) and self._logged.what is Refused.MESSAGES):
+            return
+        # A broker that drops messages grants subscriptions all the same, so only an echo clears that refusal.
+        has_dropped_messages = isinstance(self._logged, BrokerRefusal) and self._logged.what is Refused.MESSAGES
+        if not has_dropped_messages:
             self._clear()
 
     def on_publishing(self, messages: Sequence[Message], now_s: float) -> None:
@@ -141,7 +147,7 @@ class RefusalTracker:
                 self._probe = message if self._subscribed.fullmatch(message.topic) else None
                 self._probed_s = now_s
             elif message.topic == self._probe.topic:
-                self._probe = message  # repeating the earlier one would undo it
+                self._probe = message  # the probe may be sent again, and must not overwrite this newer state
 
     @property
     def refuses_subscription(self) -> bool:
@@ -150,7 +156,7 @@ class RefusalTracker:
 
     def on_message(self, message: Message) -> None:
         """Check whether an arriving message is the awaited echo."""
-        self._is_behind |= message.retain
+        self._has_retained_backlog |= message.retain
         if self._probe is not None and message.topic == self._probe.topic and not message.retain:
             self._awaits_echo = False
             self._probe = None
@@ -158,14 +164,16 @@ class RefusalTracker:
 
     def check_echo(self, now_s: float) -> Message | None:
         """Return the message to publish again if the echo is overdue; else None."""
-        was_behind = self._is_behind
-        self._is_behind = False
-        if self._probe is None or was_behind or now_s - self._probed_s < _ECHO_S:
+        # While retained messages arrive, the echo may still be queued behind them.
+        may_be_queued = self._has_retained_backlog
+        self._has_retained_backlog = False
+        if self._probe is None or may_be_queued or now_s - self._probed_s < _ECHO_S:
             return None
         self._refuse(Refused.MESSAGES, f"{self._probe.topic} was published, and did not come back")
         return self._probe
 
     def _refuse(self, what: Refused, detail: str) -> None:
+        """Record a refusal on the present connection, and log the refusal unless it was the last problem logged."""
         self._refusal = BrokerRefusal(what, detail)
         self._refused_by = self.broker
         self.on_change()
@@ -177,6 +185,7 @@ class RefusalTracker:
         _log.error("broker %s %s", self.broker, explain(refusal))
 
     def _clear(self) -> None:
+        """Forget the present connection's refusal, and log the recovery if a problem was logged."""
         if self._logged is not None:
             _log.warning("broker %s: the connection works now", self.broker)
         self._refusal = None

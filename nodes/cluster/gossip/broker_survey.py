@@ -72,6 +72,10 @@ async def survey(members: Sequence[BrokerAddress], topics: tuple[str, str], clie
 async def _test_member(
     member: BrokerAddress, topics: tuple[str, str], client_id: str
 ) -> AsyncIterator[tuple[Outcome, str]]:
+    """Yield the outcome and a sentence for each test of a member: login, sizes, dots, and retained messages.
+
+    The first failure ends the tests.
+    """
     async with connected(member, client_id, _LIMITS) as client:
         yield Outcome.OK, "The broker accepts the login."
         fit = await check_fit(client, topics, _LIMITS)
@@ -104,6 +108,7 @@ async def _test_member(
             yield Outcome.OK, "A subscription with a wildcard gets the retained messages."
         except NotDelivered:
             yield Outcome.NOTE, _NO_RETAINED
+        # An empty retained message deletes the test's message.
         with suppress(MqttError):
             await client.connection.publish([Message(plain_topic, b"", retain=True)])
 
@@ -123,6 +128,7 @@ async def _test_cluster(first: BrokerAddress, other: BrokerAddress, topic: str) 
 
 
 def _text_of(error: Exception) -> str:
+    """Return the sentences that tell the user why a connection has failed, and what to check."""
     if isinstance(error, LoginRefused):
         return f"The broker {explain(BrokerRefusal(Refused.LOGIN, str(error)))}."
     if isinstance(error, ssl.SSLCertVerificationError):

@@ -84,6 +84,7 @@ class _Broker(Broker):  # type: ignore[misc] # amqtt has no types
         queue = client_session.delivered_message_queue
 
         async def wait_disconnect_and_delivery() -> object:
+            """Wait for the client's DISCONNECT, and then until its queued messages are delivered."""
             packet = await wait_disconnect()
             while packet is not None and handler.session is not None and not queue.empty():  # noqa: ASYNC110 - the queue has no event for being empty
                 await asyncio.sleep(0)
@@ -127,6 +128,7 @@ class _PacketReader:
         return self._packet.read(n)
 
     async def _read_packet(self) -> None:
+        """Buffer the next whole packet. A malformed or too long packet leaves the buffer empty, so ``read`` fails."""
         with suppress(MQTTError):  # a malformed length
             self._header = self._header or await MQTTFixedHeader.from_stream(self._stream)
         if self._header is not None and self._header.remaining_length <= _PACKET_BYTES_MAX:

@@ -66,6 +66,7 @@ class Span(Strict):
 
 
 def _windows(value: list[tuple[int, int]]) -> list[tuple[int, int]]:
+    """Validator: return the windows, or raise ``ValueError`` if a window is empty or out of range."""
     for start, end in value:
         if not 0 <= start < end <= _COUNT_MAX:
             raise ValueError("expected windows that end after they start")
@@ -73,6 +74,7 @@ def _windows(value: list[tuple[int, int]]) -> list[tuple[int, int]]:
 
 
 def _address(url: str) -> str:
+    """Validator: return the URL, or raise ``ValueError`` if the URL has no host or an invalid port."""
     parts = urlsplit(url)
     if not parts.hostname or parts.port == 0:  # ``parts.port`` raises for an invalid port
         raise ValueError("expected a URL with a host")
@@ -104,7 +106,10 @@ class _OfPoint(Strict):
 
 
 def _gossip_field(member: Member) -> tuple[Any, Any]:
-    """Field rule for gossip: a newer node may have other connectors and wider ranges."""
+    """Return the pydantic type and default of a member of ``PointSpec`` in gossip.
+
+    The type is laxer than the API's, because a newer node may have other connectors and wider ranges.
+    """
     kind: Any = member.type
     if kind is int:
         kind = Count

@@ -42,6 +42,9 @@ class MqttBus:
     With several addresses, each new connection goes to the next member of the cluster.
 
     Implements ``Bus`` and ``ReportsRefusals``.
+
+    ``_members[0]`` is the member in use. A broker *splits dots* if it takes a dot in a topic for a slash. A connection
+    is *crowded* if it has more topic filters than a hosted broker may allow.
     """
 
     def __init__(
@@ -197,6 +200,7 @@ class MqttBus:
                 connection.abort()  # its subscriptions have the wrong form
 
     def _note_fit(self, address: BrokerAddress, fit: BrokerFit) -> None:
+        """Record the result of a member's check. A member that has passed isn't checked before the next connection."""
         # An access list may forbid the check's topics and allow all gossip. The echo of the node's birth shows the truth.
         is_forbidden = fit.refusal is not None and fit.refusal.what is Refused.MESSAGES
         if not is_forbidden:
@@ -209,6 +213,7 @@ class MqttBus:
         """Connect and deliver messages until the connection ends. Raises ``MqttError`` or ``OSError`` then."""
 
         def deliver(message: Message) -> None:
+            """Pass a message on under the topic with which it was published."""
             if self._splits_dots:
                 message = Message(with_joined_id(message.topic), message.payload, message.retain)
             self._refusals.on_message(message)

@@ -69,6 +69,10 @@ class BoundedPaho(Client):
 
     @override
     def _sock_recv(self, bufsize: int) -> bytes:
+        """Read from the socket within this turn's budget, and drop the end of an oversized packet.
+
+        ``BlockingIOError`` tells paho that no more data is there for now.
+        """
         if not self._may_read():
             raise BlockingIOError
         self._reads_left -= 1
@@ -124,6 +128,8 @@ class _WebSocket(_WebsocketWrapper):
         if read and frame[1] & _MASKED:
             raise ConnectionError("a server must not mask its frames")
         if read and frame[1] == _LONG_FRAME:
+            # Bytes 2 to 9 hold the payload's length. They and the consumed bytes are replaced by the length of the
+            # rest.
             frame[2 : 10 + read] = (int.from_bytes(frame[2:10]) - read).to_bytes(8)
             self._payload_head = 0
         return super()._recv_impl(length)

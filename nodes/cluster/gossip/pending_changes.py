@@ -34,7 +34,7 @@ class PendingPointChanges:
         self.sessions_truncated = False
 
     def add(self, stamped: JournalEvent, limit: int) -> None:
-        """Add an event."""
+        """Merge an event into the unsent changes of its reservation or session. Events of other kinds add nothing."""
         event = stamped.event
         seq = stamped.point_seq
         match event:
@@ -79,6 +79,7 @@ class PendingPointChanges:
         self._trim(limit)
 
     def _reservation(self, identifier: str, status: ReservationStatus, seq: int, **times_ms: int) -> None:
+        """Merge a change into a reservation's unsent changes. Times that the change doesn't name are kept."""
         changes = {"id": identifier, "status": status, "pointseq": seq, **times_ms}
         known = self.reservations.get(identifier)
         self.reservations[identifier] = changes if known is None else known | changes
@@ -87,6 +88,7 @@ class PendingPointChanges:
         self.sessions[identifier] = {"id": identifier, "status": status, "pointseq": seq, "energy_wh": energy_wh}
 
     def _trim(self, limit: int) -> None:
+        """Drop the oldest reservations and sessions beyond ``limit``, and note that changes were left out."""
         while len(self.reservations) > limit:
             del self.reservations[next(iter(self.reservations))]
             self.reservations_truncated = True

@@ -2,6 +2,9 @@
 
 Responses contain durable state only, and no drivers. Each response also holds the journal's head and the hash over all
 points, so that the caller knows whether something is still missing.
+
+A *ver* is an event's number in the journal. In a large network, the asking node is a *holder*: it keeps only the points
+in its area, and gets their changes as a *feed*.
 """
 
 from bisect import bisect_right
@@ -66,6 +69,7 @@ class ReplicationEndpoint:
             for event in events:
                 if isinstance(event.event, (PointCreated, PointChanged)):
                     self._named[event.event.spec.name].add(event.point_id)
+        # After a gap, ``_hashed_ver`` stays behind, so that ``_position`` hashes all points anew.
         if events and events[0].ver <= self._hashed_ver + 1:
             self._hashed_ver = max(self._hashed_ver, events[-1].ver)
             points = self._node_actor.actors
@@ -93,9 +97,9 @@ class ReplicationEndpoint:
         If the requested part of the journal has been trimmed, the response is the problem ``journal-trimmed``, and the
         caller reads a snapshot instead.
         """
-        await self._hash_first()
+        await self._update_hash_in_steps()
         await self._node_actor.flushed()
-        first_ver = await self._first()
+        first_ver = await self._read_first_ver()
         if query.after_ver < first_ver - 1:
             return _trimmed(first_ver)
         limit = min(query.limit, self._limits.page_size_max)
@@ -103,7 +107,7 @@ class ReplicationEndpoint:
         events = await self._store.read(journal_after, query.after_ver, limit) if is_behind else []
         if events and events[0].ver > query.after_ver + 1:  # trimmed meanwhile
             return _trimmed(events[0].ver)
-        held = self._held(holder, query.area)
+        held = self._subscribe_holder(holder, query.area)
         page = self._position(held)
         if holder is not None and not is_behind:
             self._repeat_hash(holder, has_feed=held is not None)
@@ -118,8 +122,8 @@ class ReplicationEndpoint:
     async def snapshot(self, query: ReadSnapshot, holder: str | None = None) -> Response:
         """Return a page of points in the present state, sorted by id. A holder gets only the points in its area."""
         limit = min(query.limit, self._limits.page_size_max)
-        await self._hash_first()
-        held = self._held(holder, query.area)
+        await self._update_hash_in_steps()
+        held = self._subscribe_holder(holder, query.area)
         points = [point.id for point in self._node_actor.points()] if held is None else sorted(held)
         first = bisect_right(points, query.after)
         wanted = points[first : first + limit]
@@ -139,7 +143,8 @@ class ReplicationEndpoint:
         vouched = known is not None and known.is_configured
         return Response(200, orjson.dumps({"of": query.of, "epoch": epoch, "ver": ver, "vouched": vouched}))
 
-    def _held(self, holder: str | None, area: Area | None) -> PointsHash | None:
+    def _subscribe_holder(self, holder: str | None, area: Area | None) -> PointsHash | None:
+        """Start a holder's feed, and return the hash of the points in its area. None: the caller gets all points."""
         return None if holder is None or area is None else self.subscribe(holder, area)
 
     def _repeat_hash(self, holder: str, *, has_feed: bool) -> None:
@@ -149,7 +154,7 @@ class ReplicationEndpoint:
         elif self._publisher is not None:
             self._publisher.repeat_digest()
 
-    async def _hash_first(self) -> None:
+    async def _update_hash_in_steps(self) -> None:
         """Hash all points in steps, once. Afterwards only changed points are hashed, also in steps."""
         async for point in paced(() if self._hash else self._node_actor.points()):
             self._hash.set(point.id, (point.epoch, point.seq))
@@ -162,6 +167,7 @@ class ReplicationEndpoint:
         """Return this node's position: epoch, connection to the broker, journal, and the hash of all points or ``held``."""
         node_actor = self._node_actor
         journal = self._node_actor.journal
+        # Bring the hash up to the journal's head: by the changed points if these are all known, or else by all points.
         changed = map(node_actor.point, [*self._changed, *(event.point_id for event in journal.pending_events())])
         for point in filter(None, changed) if self._hashed_ver >= journal.durable_ver else node_actor.points():
             self._hash.set(point.id, (point.epoch, point.seq))
@@ -178,12 +184,13 @@ class ReplicationEndpoint:
         }
 
     def _points(self, ids: list[str]) -> list[Json]:
+        """Return the present state of the points among ``ids``, which may also name trips."""
         now_ms = self._clock.now_ms()
         windows_max = self._limits.busy_windows_max
         found = (self._node_actor.point(point_id) for point_id in ids)
         return [availability_json(point, now_ms, windows_max) for point in found if point is not None]
 
-    async def _first(self) -> int:
+    async def _read_first_ver(self) -> int:
         """Return the first ``ver`` in the journal."""
         if self._first_ver is None:
             first = await self._store.read(journal_after, 0, 1)
@@ -199,6 +206,7 @@ def _trimmed(first_ver: int) -> Response:
 
 
 def _event_json(journal_event: JournalEvent) -> Json:
+    """Return an event's type, version and time, without its content, which may name a driver."""
     return {
         "ver": journal_event.ver,
         "epoch": journal_event.epoch,

@@ -119,6 +119,7 @@ class RollbackDetector:
         self._supervisor.restarting("rollback_check", self.check, key="check")
 
     async def _ask(self, node: NodeView) -> ConfirmedPosition | None:
+        """Return the position that this node has confirmed to a peer, or None if the peer gives no valid response."""
         assert node.url is not None
         request = Request(node.node_id, ReadConfirmedPosition(self._node_id))
         try:

@@ -64,6 +64,7 @@ class QueuedPeers:
         try:
             return await turn.waited_s
         except asyncio.CancelledError:
+            # A connection may have been passed to this request just before the cancellation.
             has_connection = not turn.is_gone() and turn.waited_s.exception() is None
             if has_connection:
                 _release(connections)

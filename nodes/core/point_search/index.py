@@ -50,7 +50,11 @@ class Filters:
 
 
 class PointIndex:
-    """All known points, indexed by id and by place: own points in the present state, other points as in the view."""
+    """All known points, indexed by id and by place: own points in the present state, other points as in the view.
+
+    An own point is a ``Point``, and another node's point a ``PointView``. In the JSON, ``witness`` is a point's
+    version.
+    """
 
     def __init__(self, node_actor: NodeActor, view: View, stale_peers: StalePeers, clock: Clock) -> None:
         self._is_stale = stale_peers.is_stale
@@ -119,8 +123,9 @@ class PointIndex:
             return None
         busy = [(start, end) for start, end in view.data.busy if end > from_ms and start < until_ms][:limit]
         known_ms = view.data.known_until_ms
-        if len(busy) == limit:
-            known_ms = busy[-1][1] if known_ms is None else min(known_ms, busy[-1][1])
+        if len(busy) == limit:  # further windows may have been cut off
+            _, last_end_ms = busy[-1]
+            known_ms = last_end_ms if known_ms is None else min(known_ms, last_end_ms)
         return {
             "point_id": point_id,
             "from_ms": from_ms,
@@ -135,6 +140,8 @@ class PointIndex:
         """Yield the points in service and free in the window. This filter comes first, because it rejects the most."""
         start_ms = window.start_ms
         end_ms = window.end_ms
+        # A ``station_state`` means that the station is offline, unavailable or occupied, which counts only for the near
+        # future. ``busy`` is None for a point that is out of service.
         is_soon = start_ms < now_ms + _STATION_STATE_HOLDS_MS
         for point_id in point_ids:
             known = self._known[point_id]
@@ -143,7 +150,7 @@ class PointIndex:
                     for busy_from_ms, busy_until_ms in known.busy:
                         if busy_from_ms < end_ms and start_ms < busy_until_ms:
                             break
-                    else:
+                    else:  # no reserved window overlaps
                         yield point_id
             elif is_soon and known.station_state is not None:
                 continue
@@ -151,6 +158,7 @@ class PointIndex:
                 yield point_id
 
     def _match(self, point_id: str, filters: Filters, now_ms: int) -> Json | None:
+        """Return the JSON of a point, or None if it doesn't pass the filters. Place, text and window are tested before."""
         if filters.node is not None and owner_of(point_id) != filters.node:
             return None
         if filters.nodes is not None and owner_of(point_id) not in filters.nodes:
@@ -159,6 +167,7 @@ class PointIndex:
         return _own_match(known, filters, now_ms) if isinstance(known, Point) else self._foreign_match(known, filters)
 
     def _foreign_match(self, view: PointView, filters: Filters) -> Json | None:
+        """Return the JSON of another node's point, or None if its properties or status don't pass the filters."""
         data = view.data
         if data.retired_ms is not None and not filters.with_retired:
             return None
@@ -170,6 +179,7 @@ class PointIndex:
         return item
 
     def _foreign_json(self, view: PointView) -> Json:
+        """Return the JSON of another node's point. The status is ``UNKNOWN`` while the owner is down or forked."""
         node = owner_of(view.data.id)
         item = view.description | {"node": node, "witness": view.version, "stale": self._is_stale(node)}
         if (owner := self._view.nodes.get(node)) is not None and owner.shown[0] in _GONE:
@@ -188,6 +198,7 @@ class PointIndex:
                 yield ids[index]
 
     def _sorted_ids(self) -> list[str]:
+        """Return the ids of all known points in order. The list is rebuilt after a removal, and sorted only on demand."""
         if len(self._ids) != len(self._known):
             self._ids = list(self._known)
             self._is_sorted = False
@@ -228,6 +239,7 @@ _GONE = (NodeState.DEAD, NodeState.FORKED, NodeState.LEFT)
 
 
 def _own_match(point: Point, filters: Filters, now_ms: int) -> Json | None:
+    """Return the JSON of an own point, or None if the point's properties or status don't pass the filters."""
     spec = point.spec
     if spec.retired_ms is not None and not filters.with_retired:
         return None

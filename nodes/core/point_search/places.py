@@ -58,7 +58,11 @@ class _Place(NamedTuple):
 
 
 class Places:
-    """Locations of points, in rows of similar latitude, each sorted by longitude."""
+    """Locations of points, in rows of similar latitude, each sorted by longitude.
+
+    A point's sort key is ``(squared chord, id)``. The chord is the straight line to the centre on the unit sphere,
+    which orders points as their distance does.
+    """
 
     def __init__(self) -> None:
         self._places: dict[str, _Place] = {}
@@ -178,6 +182,7 @@ class Places:
         else:
             west = near.lon - width
             east = near.lon + width
+            # A circle across 180° has a second range of longitudes on the other side.
             sides = [(west, east)]
             if west < -180:
                 sides.append((west + 360, 180.0))
@@ -186,6 +191,7 @@ class Places:
         south = _row(near.lat - height)
         north = _row(near.lat + height)
         numbers = range(south, north + 1)
+        # Go through the circle's rows or through the existing rows, whichever are fewer.
         for number in numbers if len(numbers) < len(self._rows) else self._rows:
             if south <= number <= north and (row := self._rows.get(number)):
                 for west, east in sides:

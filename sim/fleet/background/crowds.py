@@ -1,4 +1,9 @@
-"""Crowds: many drivers who want the same point at the same moment, at listed or at random times."""
+"""Crowds: many drivers who want the same point at the same moment, at listed or at random times.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
+because a process of the history may send nothing more after an unknown outcome.
+"""
 
 from collections import Counter
 from collections.abc import Generator, Sequence
@@ -60,6 +65,8 @@ class Crowds:
 
     A listed crowd asks for free time, and its winners cancel when the whole crowd has finished. A random crowd asks
     for the next minutes, and its winners cancel early, so that reservations also race with vehicles and cancellations.
+
+    ``entry`` is a listed crowd's index in ``fleet.crowds``.
     """
 
     class_name: ClassVar = "crowd"
@@ -115,6 +122,7 @@ class Crowds:
         yield environment.all_of(self._unfinished)
 
     def _schedule_listed(self, entry: int, crowd: Crowd) -> _Process:
+        """Start a listed crowd for each of its times, early enough to prepare the requests."""
         city = self._client.city
         rng = self._client.randomness.stream(f"crowds.{entry}")
         named = None if crowd.point is None else city.point_named(crowd.point)
@@ -126,6 +134,7 @@ class Crowds:
             self._start(self._play_listed(entry, crowd, due_s, point))
 
     def _schedule_random(self) -> _Process:
+        """Start crowds at the times of a Poisson process, each with a drawn point, window and spread."""
         rng = self._rng
         due_s = max(0.0, self._environment.now)
         while self._per_hour and (due_s := due_s + rng.expovariate(self._per_hour / 3600)) < self._until_s:
@@ -140,11 +149,17 @@ class Crowds:
             self._start(self._play_random(arrival, holds_s))
 
     def _start(self, playing: _Process) -> None:
+        """Run a crowd as a process of its own, and keep the process in ``_unfinished`` until it ends."""
         self.latest = self._environment.process(playing)
         self._unfinished[self.latest] = None
         self.latest.callbacks.append(self._unfinished.pop)
 
     def _play_listed(self, entry: int, crowd: Crowd, due_s: float, point: CityPoint) -> _Process:
+        """Let a listed crowd race for free time at a point, and then cancel the winners' reservations.
+
+        Later crowds may use the time again only if it is certainly free: no outcome is unknown, and all winners have
+        cancelled.
+        """
         environment = self._environment
         slots = self._free_time.take(point, crowd, due_s)
         if slots is None:  # the report finds the crowd missing, and calls the run invalid
@@ -161,7 +176,10 @@ class Crowds:
         self._free_time.give_back(point, slots, are_free=are_free)
 
     def _play_random(self, arrival: _Arrival, holds_s: list[float]) -> _Process:
+        """Let a random crowd race. A driver who wins cancels after that driver's time in ``holds_s``."""
+
         def cancel_soon(call: Call, response: Event, hold_s: float) -> _Process:
+            """Wait for a driver's outcome, and cancel a won reservation after ``hold_s``."""
             outcome: RequestOutcome = yield response
             if outcome.kind == "ok":
                 yield self._environment.timeout(hold_s)
@@ -182,6 +200,7 @@ class Crowds:
         return self._volleys.send(calls, crowd.drivers, arrival.due_s, crowd.within_s)
 
     def _call_of(self, arrival: _Arrival, number: int, first_turn: int, driver: int) -> Call:
+        """Return the request of one driver of the crowd ``number``. The nodes take turns, from ``first_turn`` on."""
         client = self._client
         driver_id = f"crowd-{number}-{driver}{client.driver_suffix}"
         start_ms, end_ms = arrival.window_of(driver)

@@ -1,4 +1,9 @@
-"""A driver who keeps trying to get more reservations than the limits of a site or a node allow."""
+"""A driver who keeps trying to get more reservations than the limits of a site or a node allow.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
+because a process of the history may send nothing more after an unknown outcome.
+"""
 
 from collections.abc import Generator
 from itertools import count

@@ -1,4 +1,9 @@
-"""A client that repeats other clients' requests long after their response, to test that idempotency keys are kept."""
+"""A client that repeats other clients' requests long after their response, to test that idempotency keys are kept.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
+because a process of the history may send nothing more after an unknown outcome.
+"""
 
 from collections import deque
 from collections.abc import Generator
@@ -34,6 +39,7 @@ class LateRepeater(BackgroundClient):
         self._answered.append((f, request, value))
 
     def _act(self) -> Generator[Event, Any]:
+        """Repeat a random remembered request at a random node."""
         if self._answered:
             f, request, value = self._rng.choice(self._answered)
             node_id = self._rng.choice(self._client.city.node_ids)

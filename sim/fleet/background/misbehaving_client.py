@@ -3,6 +3,10 @@
 Besides ordinary requests, the client acts on others' bookings and on ended bookings, reuses idempotency keys, and sends
 outdated ``If-Match`` versions. The client reads lists page by page. At the end of a visit it gives its bookings back, as
 far as the terms allow.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
+because a process of the history may send nothing more after an unknown outcome.
 """
 
 from collections.abc import Generator
@@ -53,6 +57,7 @@ class MisbehavingClient(BackgroundClient):
         """
         rng = self._rng
         visit = self._new_visit()
+        # The commands that have succeeded, each with its idempotency key and the point's version after it.
         granted: list[tuple[Step, str, PointVersion | None]] = []
         for _ in range(_STEPS_PER_VISIT):
             step = self._draw_step(visit)
@@ -75,6 +80,7 @@ class MisbehavingClient(BackgroundClient):
                 yield from self._send(Step(f, booking["point_id"], action, {"id": booking["id"]}), self._new_key())
 
     def _new_visit(self) -> Visit:
+        """Draw the scene of a visit: three new drivers, two popular points, and windows of the shortest allowed length."""
         client = self._client
         length_ms = 1000 * client.scenario.network.terms.terms().min_window_s
         drivers = [next(self._names) for _ in range(3)]
@@ -82,6 +88,7 @@ class MisbehavingClient(BackgroundClient):
         return Visit(self._rng, drivers, points, client.civil_ms() + self._rng.randrange(length_ms), length_ms)
 
     def _draw_step(self, visit: Visit) -> Step:
+        """Draw a kind of step, and draw again until the visit has the bookings that the step needs."""
         while True:
             with suppress(IndexError):  # the step needs a booking that the visit hasn't made yet
                 return self._rng.choice(list(STEPS.values()))(visit)

@@ -1,5 +1,9 @@
 """The operator, who changes prices and takes points out of service, and read-only clients that observe points and
 views.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
+because a process of the history may send nothing more after an unknown outcome.
 """
 
 from collections.abc import Generator
@@ -79,6 +83,7 @@ class Operator(BackgroundClient):
         environment = self._client.environment
 
         def retire() -> Generator[Event, Any]:
+            """Retire one point, and bring it back after a drawn time, at the latest at ``until_s``."""
             point_id = self._choose_point(rng)
             self._taken_out[point_id, "retirement"] = None
             yield from self._send(point_id, ChangePoint(retired=True), {"maintenance": True, "retired": True})
@@ -93,6 +98,7 @@ class Operator(BackgroundClient):
         client = self._client
 
         def relocate() -> Generator[Event, Any]:
+            """Move one random point to a random place in the network's area."""
             place = place_in(client.scenario.network.area, rng)
             location = {"lat": place.lat, "lon": place.lon}
             move = ChangePoint(location=tuple(location.items()))
@@ -101,6 +107,7 @@ class Operator(BackgroundClient):
         return self._repeat(relocate, rng, per_hour, "virtual.relocations_per_hour")
 
     def _choose_point(self, rng: Random) -> str:
+        """Draw a point's id: mostly a charging station's point if there are stations, or else a point by popularity."""
         city = self._client.city
         is_of_station = bool(city.station_points) and rng.random() < _STATIONS_SHARE
         return (rng.choice(city.station_points) if is_of_station else city.favourite(rng)).id

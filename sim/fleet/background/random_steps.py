@@ -3,6 +3,9 @@
 The client reserves, moves, starts, stops and cancels in any order, also other drivers' bookings and ended bookings,
 with optional fields and old versions. Under a used key it repeats the request, sends another command, or changes one
 field. It reads calendars and drivers' lists page by page.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
 """
 
 from collections.abc import Callable, Iterator
@@ -138,6 +141,7 @@ def next_page(step: Step, page: Json) -> Step | None:
 
 
 def _read_calendar(visit: Visit) -> Step:
+    """Draw a read of a point's calendar, often with pages of a single window."""
     from_ms = visit.window()["start_ms"]
     until_ms = from_ms + visit.rng.choice((1, _GRID_WINDOWS)) * visit.length_ms
     span = {"from_ms": from_ms, "until_ms": until_ms, "limit": visit.rng.choice(_PAGE_SIZES)}
@@ -145,6 +149,7 @@ def _read_calendar(visit: Visit) -> Step:
 
 
 def _read_bookings(visit: Visit) -> Step:
+    """Draw a read of the reservations or sessions of a driver who has booked. Raises ``IndexError`` if nobody has."""
     booking = visit.rng.choice(visit.reservations + visit.sessions)
     kind = BookingKind.SESSIONS if booking in visit.sessions else BookingKind.RESERVATIONS
     action = ReadBookings(kind, visit.rng.choice(_PAGE_SIZES), booking["driver_id"])
@@ -152,6 +157,7 @@ def _read_bookings(visit: Visit) -> Step:
 
 
 def _plan_trip(visit: Visit) -> Step:
+    """Draw a trip of two stops in consecutive windows, which the first stop's owner coordinates."""
     driver_id = visit.rng.choice(visit.drivers)
     window = visit.window()
     later = {edge: at_ms + visit.length_ms for edge, at_ms in window.items()}
@@ -163,6 +169,7 @@ def _plan_trip(visit: Visit) -> Step:
 
 
 def _plug_in(visit: Visit) -> Step:
+    """Draw a start without a reservation, which names an end, a duration, or neither."""
     ends: list[Json] = [{"end_ms": visit.window()["end_ms"]}, {"duration_s": visit.duration_s()}, {}]
     needs = visit.needs(max_energy_wh=visit.energy_wh())
     return visit.at_any_point("start", PlugIn, **visit.rng.choice(ends), **needs)
@@ -174,6 +181,7 @@ def _start(visit: Visit) -> Step:
 
 
 def _move(visit: Visit) -> Step:
+    """Draw a move of a reservation, which names a new start, a new end, or both."""
     window = visit.window()
     edges = visit.optional(**window) or window
     return visit.about(visit.reservations, "move", MoveReservation, **edges)

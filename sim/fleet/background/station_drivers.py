@@ -1,4 +1,9 @@
-"""Drivers who charge at stations that speak OCPP: with a card, with a reservation, or by app."""
+"""Drivers who charge at stations that speak OCPP: with a card, with a reservation, or by app.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
+because a process of the history may send nothing more after an unknown outcome.
+"""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
@@ -66,6 +71,9 @@ class StationDriver:
 class StationDrivers:
     """Simulates the drivers of one station. A connector has at most one driver at a time, until the next
     driver comes.
+
+    ``_away`` has the drivers who are at no connector. Connectors are numbered from 1, in the order of the station's
+    points.
     """
 
     def __init__(
@@ -171,7 +179,7 @@ class StationDrivers:
             and connector.permit is not None
             and Quirk.STARTS_WITH_ENERGY in station.model.quirks
         ):
-            await self.pause(_RESISTED_STOP_S)
+            await self.pause(_RESISTED_STOP_S)  # such a station begins the transaction only when energy flows
         # 4. Charge, perhaps stand idle, and leave.
         if connector.transaction is not None:
             await self._charge(connector, vehicle, vehicle.capacity_wh if stays_idle else energy_wh)
@@ -229,11 +237,11 @@ class StationDrivers:
     async def _charge(self, connector: Connector, vehicle: Vehicle, energy_wh: int) -> None:
         """Wait until the vehicle has that energy, the transaction is over, or the driver has to leave."""
         transaction = connector.transaction
-        stays = self._rng.random() < _OVERSTAY_SHARE
+        stays_until_full = self._rng.random() < _OVERSTAY_SHARE
         until_s = inf if self._settings.stay_s is None else self._now_s() + self._settings.stay_s.draw(self._rng)
         while connector.transaction is transaction and not self._closing.done() and self._now_s() < until_s:
             connector.read(self._station.clock.now_ms())
-            if vehicle.wanted_w() == 0 or (vehicle.charged_mj >= energy_wh * MJ_PER_WH and not stays):
+            if vehicle.wanted_w() == 0 or (vehicle.charged_mj >= energy_wh * MJ_PER_WH and not stays_until_full):
                 return
             await self.pause(_LOOK_S)
 
@@ -250,6 +258,7 @@ class StationDrivers:
             await self.pause(self._rng.uniform(0, 600))
 
     async def _wait_for_end(self, connector: Connector) -> None:
+        """Wait until a station that resists a stop has ended the transaction, for ``_RESISTED_STOP_S`` at most."""
         until_s = self._now_s() + _RESISTED_STOP_S
         while connector.transaction is not None and self._now_s() < until_s and not self._closing.done():
             await self.pause(_LOOK_S)
@@ -277,6 +286,7 @@ class StationDrivers:
     async def _use_app(
         self, connector: Connector, driver: StationDriver, f: str, action: PlugIn | Stop, value: Json
     ) -> RequestOutcome:
+        """Start or stop by app: through the nodes' API, or through the outside party whose customer the driver is."""
         if driver.party_app is None:
             return await self._ask(connector, f, action, value)
         return await driver.party_app(self._place.points[connector.id - 1].id, action)
@@ -292,6 +302,7 @@ class StationDrivers:
         self._serial += 1
         point_id = self._place.points[connector.id - 1].id
         request = Request(point_id, action, f"{client.run_id}-{self._place.id}-{self._serial}")
+        # All attempts have the same idempotency key, so the request takes effect at most once.
         outcome = RequestOutcome("fail", error="unreachable")
         for attempt in range(_REQUEST_TRIES):
             node_id = self._rng.choice(client.city.node_ids)

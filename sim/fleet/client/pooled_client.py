@@ -1,4 +1,8 @@
-"""The fleet's client for real nodes, to each of which it has a limited number of connections."""
+"""The fleet's client for real nodes, to each of which it has a limited number of connections.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
+"""
 
 import asyncio
 from collections.abc import Coroutine
@@ -67,6 +71,11 @@ class PooledClient(FleetClient):
         request: Request | None = None,
         sent_ns: int | None = None,
     ) -> RequestOutcome:
+        """Wait for a free connection to the node, and then send and record the request as the base class does.
+
+        Requests that only *tidy up* at the end of the run share a smaller pool. ``sent_ns`` is given for a request that
+        has left.
+        """
         if node_id not in self._connections:
             self._connections[node_id] = asyncio.Semaphore(self.connections_max or self.scenario.client.connections_max)
         connections = self._connections[node_id]

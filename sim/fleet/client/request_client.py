@@ -197,7 +197,7 @@ class RequestClient:
         """
         if self._closed_ns is None or due_ns < self._closed_ns:
             return False
-        return caller.vehicle >= 0 or self.environment.now >= self.scenario.time.duration_s
+        return caller.vehicle > NO_VEHICLE or self.environment.now >= self.scenario.time.duration_s
 
     @property
     def requests(self) -> int:
@@ -380,6 +380,7 @@ class RequestClient:
         return outcome
 
     def _notify_change_waiters(self, point_id: str) -> None:
+        """Trigger the events that ``next_change`` has returned, with the id of the point that a request will change."""
         waiters = self._change_waiters
         self._change_waiters = []
         for event in waiters:

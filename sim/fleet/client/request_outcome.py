@@ -1,4 +1,8 @@
-"""Interprets a node's response for the client (``RequestOutcome``) and for the history (``recorded_response``)."""
+"""Interprets a node's response for the client (``RequestOutcome``) and for the history (``recorded_response``).
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
+"""
 
 from typing import Any
 
@@ -57,7 +61,7 @@ def read_response(response: Response) -> RequestOutcome:
         body = None
     retry_after_s = float(response.retry_after_s or 0)
     if response.status == _ACCEPTED_STATUS and isinstance(body, dict):
-        if "wait_until_ms" in body:
+        if "wait_until_ms" in body:  # a waiting entry
             return RequestOutcome("fail", response.status, body, IN_LINE)
         return RequestOutcome("info", response.status, body, "not-decided", retry_after_s)
     if response.status < 400 and isinstance(body, dict):
@@ -130,11 +134,12 @@ def trip_of(f: str, body: Any) -> str | None:
     """Return the id of the trip that a plan's response refers to, also if it was refused or is still undecided."""
     if f != "trip" or not isinstance(body, dict):
         return None
-    found = body.get("trip_id") if "type" in body else body.get("id")
+    found = body.get("trip_id") if "type" in body else body.get("id")  # only a problem has a type
     return found if isinstance(found, str) else None
 
 
 def _recorded_trip(body: Json) -> Json | None:
+    """Return what the history keeps of a trip, or of a trip's refusal, which has no stops."""
     if "stops" not in body:
         return {name: body[name] for name in _TRIP_PROBLEM_MEMBERS if body.get(name) is not None} or None
     return {name: body[name] for name in _TRIP_MEMBERS if body.get(name) is not None}

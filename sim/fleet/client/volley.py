@@ -1,4 +1,8 @@
-"""Volleys: many requests that are due at one moment, or evenly spread over a period."""
+"""Volleys: many requests that are due at one moment, or evenly spread over a period.
+
+The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
+"""
 
 from collections.abc import Generator, Iterable
 from functools import partial
@@ -38,6 +42,7 @@ class Volleys:
         sent: list[tuple[Call, Event]] = []
 
         def fire(together: list[Call], _: Event) -> None:
+            """Send the calls that are due together, unless the run has closed."""
             if not self._client.closing.triggered:
                 sent.extend(zip(together, self._fire(together), strict=True))
 
@@ -52,6 +57,7 @@ class Volleys:
                 yield self._at(prepare_s)
             if self._client.closing.triggered:
                 break
+            # Calls that are spread over a period get a timer each. Otherwise all join the first call's list and timer.
             if within_s or not together:
                 together = []
                 last_due = self._at(call_due_s)

@@ -298,7 +298,7 @@ def suspicion_never_refuted(
 
 
 @planted_bug(
-    "nodes.cluster.membership.prober:Prober.doubt",
+    "nodes.cluster.membership.prober:Prober.ping_soon",
     "P7",
     budget_seeds=200,
     scenario=("partition",),

@@ -95,9 +95,9 @@ class Reader:
         self.owner = owner
         bounds = Limits(**limits)
         signs: Observers[[str, bool]] = Observers()
-        self.view = View("server1", "recarga", bounds, on_sign=signs)
+        self.view = View("server1", "recarga", bounds, on_out_of_sync=signs)
         self.task = AntiEntropy("server1", self.clock, owner, self.view, bounds, Supervisor())
-        signs.add(self.task.sign)
+        signs.add(self.task.schedule_sync)
         self.view.configure("server2", "http://server2:9000")
         self.hear(birth())
         met(self.view)

@@ -107,13 +107,13 @@ async def test_others_are_asked_to_ping_a_node_that_does_not_respond(bench: Benc
         return Response(503, b"{}") if node_id == "b" else response
 
     bench.ask = not_b  # type: ignore[method-assign]
-    bench.prober.doubt("b")
+    bench.prober.ping_soon("b")
     await run_ready_tasks()
     assert [node_id for node_id, reach in bench.asked if reach is None] == ["b"]
     assert len([node_id for node_id, reach in bench.asked if reach == "b"]) == 2
     assert bench.believer.state("b") is NodeState.ALIVE
     bench.helpful = False
-    bench.prober.doubt("b")
+    bench.prober.ping_soon("b")
     await run_ready_tasks()
     assert bench.believer.state("b") is NodeState.SUSPECT
     assert str(bench.believer.nodes["b"].reason) == "no answer to a probe, 2 indirect"

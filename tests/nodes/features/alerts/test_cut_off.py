@@ -45,7 +45,7 @@ async def test_a_tried_backup_opens_an_alert_that_a_restart_ends(tmp_path, caplo
         else:
             await hills.aclose()
             hill = await hills.enter_async_context(running_node(tmp_path, "hill", port=port, limits=QUICK))
-            await until(lambda: vale.node.membership.prober.doubt("hill") or not conditions(vale))
+            await until(lambda: vale.node.membership.prober.ping_soon("hill") or not conditions(vale))
 
         async def books():
             return (await hill.reserve(point_id="vale.a")).status == 201
