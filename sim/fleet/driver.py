@@ -302,11 +302,11 @@ class Driver:
         if client.has_nodes:
             now_ms = client.civil_ms()
             usable = set(ids)
-            self._observed = {
-                item["id"]: (*version, now_ms)
-                for item in items
-                if item["id"] in usable and (version := item.get("witness"))
-            }
+            self._observed = {}
+            for item in items:
+                if item["id"] in usable and (version := item.get("witness")):
+                    epoch, seq = version
+                    self._observed[item["id"]] = (epoch, seq, now_ms)
         return ids
 
     def _usable(self, ids: list[str], *, elsewhere: bool) -> list[str]:
