@@ -32,8 +32,8 @@ from nodes.util.documents.table_cells import is_total
 from nodes.util.documents.table_json import JsonTable
 from nodes.util.documents.tables import Row, Table, simplified
 
-COLUMNS_ADVICE = (
-    "name the right ones, or give defaults for max_power_w and connector, in a file that names this one "
+_COLUMNS_ADVICE = (
+    "add what is missing to the table, or name the right columns{or_defaults} in a file that names this one "
     "(docs/reference/points_files.md#files-that-somebody-else-writes)"
 )
 _NAMELESS = (
@@ -66,13 +66,15 @@ def read_own_table(
     table = document.table
     given = {"power": "max_power_w", "connector": "connector"}
     has_place = "coordinates" in columns
-    missing = [
-        names
+    missing = {
+        field: names
         for field, names in _REQUIRED.items()
         if field not in columns and given.get(field) not in defaults and not (has_place and field.endswith("itude"))
-    ]
+    }
     if missing:
-        message = f"found no column for {', '.join(missing)}; there are {', '.join(table.header)}; {COLUMNS_ADVICE}"
+        keys = " and ".join(given[field] for field in missing if field in given)  # coordinates can have no default
+        advice = _COLUMNS_ADVICE.format(or_defaults=keys and f" or give defaults for {keys}")
+        message = f"found no column for {', '.join(missing.values())}; there are {', '.join(table.header)}; {advice}"
         if isinstance(table, JsonTable):
             message += "; a nested member is named like location.lat"
         problems.append(table.problem(table.header_line, None, message))

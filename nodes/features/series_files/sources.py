@@ -79,7 +79,7 @@ def _parsed(file: SeriesFile) -> Table:
     if rows := rows_in_format(content, file, _ROWS_MAX + 1):  # rows_of refuses a longer file
         return _as_table(path, b"", (), rows)
     if is_json(content):
-        return _from_json(content, path, file.records)
+        return _from_json(content, path, file)
     try:
         return parse_table(content, path, _header_finder(file))
     except DocumentError:
@@ -171,11 +171,14 @@ def _as_table(path: str, content: bytes, at: Path, objects: list[_Object]) -> Ta
     return JsonTable(path, header, 0, "", "utf-8", content, at, objects)
 
 
-def _from_json(content: bytes, path: str, records: str | None) -> Table:
+def _from_json(content: bytes, path: str, file: SeriesFile) -> Table:
     text, data = parse_json(content, path)
     members = data if isinstance(data, dict) else {}
-    lists = json_rows.lists_of_rows(data, path, records)
+    lists = json_rows.lists_of_rows(data, path, file.records)
     objects = [item for _, items in lists for item in json_rows.unnested(items)]
+    has_numbered_cells = objects and "2" in objects[0]  # as the rows of ``[time, value]`` have
+    if "columns" in members and has_numbered_cells and file.unit is None:
+        fail(path, "its rows are lists, so the names and units in columns aren't read; save the table as CSV")
     if not lists:  # a list for each column
         columns = {key: value for key, value in members.items() if isinstance(value, list)}
         if len(set(map(len, columns.values()))) != 1:

@@ -118,7 +118,7 @@ def parse_json_table(content: bytes, name: str, fits: Callable[[Table], bool] = 
         rows: Any = value_at(data, at)
         objects = [rows] if _is_single(rows) else rows
         if not isinstance(objects, list) or not all(isinstance(item, dict) for item in objects):
-            fail(name, "expected a list of objects", path=at)
+            fail(name, "expected a list of objects; if the rows are lists, save the table as CSV", path=at)
         header = list(dict.fromkeys(key for item in objects for key in item))
         return JsonTable(name, header, 0, "", "utf-8", in_utf8, at, objects, _is_single(rows))
 

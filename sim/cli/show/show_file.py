@@ -50,7 +50,7 @@ _TIMETABLE_ADVICE = (
     "this looks like a timetable; name it in a site's own_vehicles.duties, and check the scenario with 'recarga validate'. "
     "If it has charging sessions instead:"
 )
-_KIND_ADVICE = "if the file holds something else, say what with --as points or --as sessions"
+_KIND_ADVICE = "if the file holds something else, say what with --as points, sessions, load, solar or prices"
 _ROWS_COMPARED = 20
 _ROWS = 10
 """Number of a file's rows that are printed."""
@@ -191,7 +191,8 @@ def _is_series(path: Path, sheet: str | None = None) -> bool:
     from sim.cli.show.shown_series import has_series
 
     try:
-        return has_series(table_of(SeriesFile(file=str(path), sheet=sheet)))
+        # Any unit will do. Without one, JSON whose rows are lists would be refused before its kind is known.
+        return has_series(table_of(SeriesFile(file=str(path), sheet=sheet, unit="kW")))
     except DocumentError:
         return False
 

@@ -1,7 +1,9 @@
 """``recarga show`` for a file of prices, load or solar power."""
 
+import re
 from collections import Counter
 from contextlib import suppress
+from dataclasses import replace
 from datetime import UTC, datetime
 from itertools import islice, pairwise
 from math import inf
@@ -119,7 +121,13 @@ def show_series(path: Path, changes: list[str], *, json: bool, site_key: str = "
         quantity = _QUANTITIES.get(site_key) or _quantity_of(table_of(file), file)
     trial = _in_fitting_zone(members, quantity)
     reader = Reader(UTC if trial is None else trial.series.zone, quantity, has_site=False)
-    series = trial.series if trial and trial.keys == members else reader.read(file)  # raises, with advice
+    try:
+        series = trial.series if trial and trial.keys == members else reader.read(file)  # raises, with advice
+    except DocumentError as error:
+        raise DocumentError(
+            [replace(problem, message=_with_set(problem.message)) for problem in error.problems]
+        ) from None
+    notes = list(map(_with_set, series.notes))
     entries = series.entries
     summary = reader.summary(series)
     others = reader.other_readings(file)
@@ -153,7 +161,7 @@ def show_series(path: Path, changes: list[str], *, json: bool, site_key: str = "
         result = f"total: {summary}"
     if gaps and quantity is not PRICE:
         lines["gaps"] += "; the value before a gap holds for up to a day, also in the total"
-    for note in series.notes:
+    for note in notes:
         typer.echo(f"warning: {path}: {note}", err=True)
     if json:
         reading = series.file.model_dump(exclude_none=True)
@@ -166,13 +174,18 @@ def show_series(path: Path, changes: list[str], *, json: bool, site_key: str = "
             **figures,
             peak_at=f"{summary.peak_at:%H:%M}",
             other_readings=others,
-            warnings=series.notes,
+            warnings=notes,
         )
         return
     typer.echo(f"{path}: {quantity.name}, {count(len(entries), 'value')}")
     for name, text in lines.items():
         typer.echo(f"{name}: {text}")
     typer.echo("\n".join([result, *others]))
+
+
+def _with_set(advice: str) -> str:
+    """Reword advice for a scenario, where a key stands beside ``file``, for this command, which takes ``--set``."""
+    return re.sub(r"(\w+) beside file", r"\1 with --set \1=…", advice)
 
 
 def _member_of(change: str) -> tuple[str, Plain]:

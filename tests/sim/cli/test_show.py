@@ -178,7 +178,7 @@ def test_the_advice_for_sessions_without_stations_survives_a_long_header_and_wor
 def test_an_unclear_table_gets_advice_for_both_kinds_until_the_user_names_one(tmp_path, content):
     file = tmp_path / "t.csv"
     file.write_text(content)
-    assert "--as points or --as sessions" in recarga("show", file).err
+    assert "--as points, sessions, load, solar or prices" in recarga("show", file).err
     assert "found no column for" in recarga("show", file, "--as", "points").err
     assert "fleet.replay.columns.arrival" in recarga("show", file, "--as", "sessions").err
     for options in (("--as", "points"), ("--as", "sessions"), ZONE):
@@ -221,3 +221,48 @@ def test_json_with_rows_as_lists_gets_a_way_on(tmp_path: Path) -> None:
     path.write_text(json.dumps({"columns": ["id", "lat", "lon"], "data": [["a", 1, 2]]}))
     said = recarga("show", path)
     assert (said.code, "save the table as CSV" in " ".join(said.err.split())) == (2, True)
+
+
+def test_advice_about_a_series_names_the_option_that_works_here(tmp_path: Path) -> None:
+    path = tmp_path / "load.csv"
+    rows = "time,kw\n2024-01-01 00:00,10\n2024-01-01 01:00,20\n2024-01-01 02:00,30\n"
+    path.write_text(rows)
+    assert "--set time_zone=…" in recarga("show", path).err
+    said = recarga("show", path, "--set", "time_zone=America/Bahia")
+    assert (said.code, said.err, "zone: America/Bahia" in said.out) == (0, "", True)
+    readings = [{"time": f"2024-01-01 0{hour}:00", "kw": 10 + hour} for hour in range(3)]
+    meters = tmp_path / "meters.json"
+    meters.write_text(json.dumps({"north": readings, "south": readings}))
+    assert "--set records=…" in " ".join(recarga("show", meters, "--as", "load").err.split())
+    assert recarga("show", meters, "--as", "load", "--set", "records=north").code == 0
+
+
+def test_defaults_are_advised_only_for_missing_columns_that_can_have_one(tmp_path: Path) -> None:
+    table = tmp_path / "t.csv"
+    table.write_text("id,name,power_kw,opened\np1,A,22,2024-01-01\n")
+    assert "give defaults for connector in" in " ".join(recarga("show", table).err.split())
+    own = tmp_path / "points.yaml"
+    own.write_text("file: t.csv\ndefaults: {connector: IEC_62196_T2}\n")
+    said = " ".join(recarga("show", own).err.split())
+    assert "no column for latitude, longitude;" in said
+    assert "defaults" not in said.replace(str(tmp_path), "")
+    table.write_text("id,name,power_kw,latitude,longitude\np1,A,22,-12.2,-38.9\n")
+    assert recarga("show", own).code == 0
+
+
+def test_a_series_or_sessions_whose_rows_are_lists_are_sent_to_csv(tmp_path: Path) -> None:
+    rows = [["2024-01-01 00:00", 10], ["2024-01-01 01:00", 20]]
+    path = tmp_path / "t.json"
+    for content, options in (
+        ([["time", "kw"], *rows], ("--as", "sessions")),
+        ({"columns": ["time", "kw"], "data": rows}, ("--as", "load")),
+        ({"columns": ["time", "kw"], "data": rows}, ()),
+    ):
+        path.write_text(json.dumps(content))
+        said = " ".join(recarga("show", path, *options).err.split())
+        assert "rows are lists" in said
+        assert "save the table as CSV" in said
+    assert recarga("show", path, "--set", "unit=kW").code == 0, "with its unit, such a file was always read"
+    saved = tmp_path / "t.csv"
+    saved.write_text("time,kw\n" + "".join(f"{time},{kw}\n" for time, kw in rows))
+    assert "peak of 20.000 kW" in recarga("show", saved).out

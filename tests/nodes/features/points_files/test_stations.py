@@ -127,7 +127,7 @@ def test_a_power_that_the_connector_cannot_have_is_named(folder: Path) -> None:
         ("id,lat,lon,kw,plug\na,x,2.5,22,CCS2\n", "p.csv:2:2: lat: expected a number, found 'x'"),
         ("id,lat,lon,kw,plug\na,1,2,22,CCS2\na,1,2,22,CCS2\n", ("p.csv:3:1: id: duplicate id 'a', also at line 2; "
         "another points file can leave such rows out: {file: p.csv, invalid_rows: skip}")),
-        ("id,lat,kw,plug\na,1,22,CCS2\n", "p.csv:1:1: (document): found no column for longitude; there are id, lat, kw, plug; name the right ones, or give defaults for max_power_w and connector, in a file that names this one (docs/reference/points_files.md#files-that-somebody-else-writes)"),
+        ("id,lat,kw,plug\na,1,22,CCS2\n", "p.csv:1:1: (document): found no column for longitude; there are id, lat, kw, plug; add what is missing to the table, or name the right columns in a file that names this one (docs/reference/points_files.md#files-that-somebody-else-writes)"),
     ],
 )  # fmt: skip
 def test_a_cell_that_cannot_be_read_is_named(folder: Path, content: str, message: str) -> None:
