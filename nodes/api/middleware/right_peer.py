@@ -43,5 +43,7 @@ class RightPeerOnly:
         with suppress(TooManyRequests):
             self._rates.take("warnings", _WARNINGS)
             advice = "Check --cluster, and the addresses in the sender's --peer"
-            _log.warning("a request for the node %r is refused, because this is %r. %s", wanted, self._own_name, advice)
+            cluster, _, node_id = wanted.partition("/")  # a ping names no node
+            receiver = f"the node {wanted!r}" if node_id else f"the cluster {cluster!r}"
+            _log.warning("a request for %s is refused, because this is %r. %s", receiver, self._own_name, advice)
         return respond(problem(MISDIRECTED, "the request is meant for another node or cluster", is_stranger=True))

@@ -91,6 +91,14 @@ class PointAnswer(ModelOf[_OfPoint, PointSpec, response_field]):
     )
 
 
+Refusal = Annotated[
+    str | None,
+    Field(
+        description="why the process at the node's address refuses requests, such as another `--cluster`; in English"
+    ),
+]
+
+
 class MissingPointsAnswer(ResponseModel):
     """Points that may be missing from a page, and the problem behind the gap."""
 
@@ -103,6 +111,7 @@ class MissingPointsAnswer(ResponseModel):
     )
     type: str = Field(examples=["urn:recarga:problem:owner-unreachable"])
     detail: str
+    refusal: Refusal = None
 
 
 class PointPage(ResponseModel):
@@ -167,14 +176,6 @@ class ChangedPointAnswer(PointAnswer):
         description="after a change that takes the point out of service: the next 100 reservations, which can't "
         "be used meanwhile, or which were cancelled because the point was retired",
     )
-
-
-Refusal = Annotated[
-    str | None,
-    Field(
-        description="why the process at the node's address refuses requests, such as another `--cluster`; in English"
-    ),
-]
 
 
 class MissingAnswer(ResponseModel):

@@ -104,9 +104,13 @@ class PointIndex:
         return found, None
 
     def missing(self, filters: Filters) -> list[Json]:
-        """Return the ``missing`` entries of a page in a small network: the wanted nodes whose points haven't all arrived."""
+        """Return the ``missing`` entries of a page in a small network: the wanted nodes whose points haven't all arrived.
+
+        ``refusal`` says why a node refuses this node's pings, if it does.
+        """
         return [
             {"node": node_id, "area": None, "type": _NOT_ARRIVED["type"], "detail": _NOT_ARRIVED["detail"]}
+            | ({"refusal": refusal} if (refusal := self._view.nodes[node_id].reason.refusal) else {})
             for node_id in self._view.never_arrived()
             if filters.node in (None, node_id) and (filters.nodes is None or node_id in filters.nodes)
         ]

@@ -29,6 +29,7 @@ def test_the_terminal_client_names_the_refusal(own_node):
         assert "--cluster" in get(own_node, "/v1/reservations?driver_id=ana")["missing"][0]["refusal"]
     for group, code, *words in (
         ("client", 0, "nodes"),
+        ("client", 0, "points"),
         ("client", 0, "reservations"),
         ("client", 6, "calendar", "quay.a"),
         ("station", 0, "list"),
@@ -37,3 +38,4 @@ def test_the_terminal_client_names_the_refusal(own_node):
         said = CommandRunner([own_node], group).run("--deadline=2", *words, code=code, width=300).output
         assert "--cluster" in said, said
         assert "respond" not in said, said
+        assert "no answer" not in said, said

@@ -2,6 +2,7 @@
 
 import pytest
 
+from nodes.cluster.peers.http_encoding import RECEIVER_HEADER
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.errors import PeerUnreachable
 from nodes.requests.actions import CallApi
@@ -24,4 +25,10 @@ async def test_only_the_named_node_of_the_named_cluster_executes_a_request(tmp_p
         cards = (await ok(client, "GET", "/v1/cards"))["items"]
     assert (status, len(cards)) == ((200, 1) if is_meant else (None, 0))
     assert (f"'{cluster}/{node_id}' is refused" in caplog.text) != is_meant
-    assert (f"{node_id} at {client.node.url} can't be reached: another node" in caplog.text) != is_meant
+    assert (f"{node_id} at {client.node.url} can't be reached: the node at its address" in caplog.text) != is_meant
+
+
+async def test_the_warning_about_a_refused_ping_names_the_cluster_and_no_empty_node(tmp_path, caplog):
+    async with running_node(tmp_path) as client:
+        await client.send("POST", "/v1/ping", {}, headers={RECEIVER_HEADER: "trial/"})
+    assert "a request for the cluster 'trial' is refused" in caplog.text
