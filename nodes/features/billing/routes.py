@@ -52,7 +52,7 @@ from nodes.features.billing.schemas import (
 )
 from nodes.features.billing.service import Billing
 from nodes.features.billing.totals import read_totals
-from nodes.features.stations.routes.stations import StationPath
+from nodes.features.stations.routes.stations import StationPath, UnassignedPath
 from nodes.responses.problems import error_response
 from nodes.responses.response import Response
 
@@ -131,7 +131,7 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
     async def assign(
         http: HttpRequest,
         station_id: StationPath,
-        number: Annotated[int, Path(ge=1, examples=[1])],
+        number: UnassignedPath,
         body: AssignmentBody,
         asked: AskedNode = None,
     ) -> HttpResponse:

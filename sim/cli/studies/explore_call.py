@@ -20,6 +20,7 @@ from sim.cli.terminal import (
 from sim.engine.processes.pool import LocalPool, NewPool
 from sim.fleet.fleet import Fleet
 from sim.records.history import Json
+from sim.report.verdict import PROMISES
 from sim.report.wording import count
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
@@ -66,7 +67,7 @@ def summary(tally: Tally) -> list[str]:
         lines.append(
             f"{count(crashes, 'crash', 'crashes')}, {count(figures['partition'] + figures['one_way'], 'partition')}; {_others(figures)}"
         )
-    if never := [name for name, seeds in tally.unchecked.items() if seeds == tally.seeds]:
+    if never := [f"“{PROMISES[name].title}”" for name, seeds in tally.unchecked.items() if seeds == tally.seeds]:
         lines.append(f"all promises were checked except {', '.join(never)}, which had NO DATA in every seed")
     if "shared_wh" in figures:
         lines.append(f"stations at sites with a limit delivered {figures['shared_wh'] / 1000:,.0f} kWh")

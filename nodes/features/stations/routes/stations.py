@@ -23,6 +23,9 @@ from nodes.features.stations.schemas import (
 from nodes.responses.response import Response
 
 StationPath = Annotated[str, Path(alias="id", pattern=STATION_ID_PATTERN, examples=["CP1"])]
+UnassignedPath = Annotated[
+    int, Path(ge=1, description="`number` of the report in the station's list `unassigned`", examples=[1])
+]
 
 
 def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRouter:
@@ -127,7 +130,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
     async def dismiss_unassigned(
         http: HttpRequest,
         station_id: StationPath,
-        number: Annotated[int, Path(ge=1, examples=[1])],
+        number: UnassignedPath,
         asked: AskedNode = None,
     ) -> HttpResponse:
         """Removes the entry of `unassigned` with the given number, if the entry still exists.

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from sim.errors import WorkerDied
+from sim.report.verdict import PROMISES
 from sim.studies.explore.exploration import Plan, explore_seeds
 from sim.studies.explore.outcome import SeedOutcome
 from sim.studies.explore.task import parse_seeds
@@ -44,7 +45,9 @@ def test_seeds_that_keep_their_promises(tiny: Path, tmp_path: Path) -> None:
     assert sums[2].startswith("12 views agreed with their owners after ")
     assert sums[3].startswith("36 vehicles, ")
     assert re.match(r"\d+ crash(es)?, \d+ partitions?; ", sums[4])
-    assert sums[5].startswith("all promises were checked except P3, ") and "P1," not in sums[5]
+    assert sums[5].startswith("all promises were checked except ")
+    assert f"“{PROMISES['P3'].title}”" in sums[5]
+    assert PROMISES["P1"].title not in sums[5]
     assert [path.name for path in tmp_path.iterdir()] == ["tiny.yaml"]
 
 
