@@ -20,4 +20,13 @@ From the start of a run to the end of one driver's visit:
    through the simulated network.
 6. At the reserved point, ``Stay`` (``charging_stay``) plugs in, charges and unplugs, with requests of the same kind.
 7. When the visit is over, ``Driver.end`` writes the vehicle's outcome as a ``fate`` line.
+
+Three terms recur in this package:
+
+- The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
+  arguments.
+- A sender takes a new *identity* for each attempt, because a process of the history may send nothing more after an
+  unknown outcome.
+- ``limited_by`` collects the scenario keys that limited a visit, so that the report can name them. ``drain_s`` is the
+  key for a visit that the run's closing has cut short.
 """

@@ -1,8 +1,4 @@
-"""A driver who asks a node for any point of a site, and perhaps waits in its line.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
-"""
+"""A driver who asks a node for any point of a site, and perhaps waits in its line."""
 
 from collections.abc import Generator
 from typing import Any

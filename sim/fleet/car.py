@@ -1,8 +1,5 @@
 """``Car``: the calls with which a user's own behaviour steers one vehicle.
 
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
-
 A driver sends one request at a time. A behaviour's calls may overlap, so each call gets a *lane*: a ``Driver`` of its
 own.
 """

@@ -1,11 +1,4 @@
-"""A charging session as the driver experiences it: plug in with a reservation, charge, unplug.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
-
-``limited_by`` collects the scenario keys that limited a visit, so that the report can name them. ``drain_s`` is the key
-for a visit that the run's closing has cut short.
-"""
+"""A charging session as the driver experiences it: plug in with a reservation, charge, unplug."""
 
 import math
 from collections.abc import Generator, Iterator

@@ -1,11 +1,4 @@
-"""The actions that all drivers share: request with retries, search, wait.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
-
-``limited_by`` collects the scenario keys that limited a visit, so that the report can name them. ``drain_s`` is the key
-for a visit that the run's closing has cut short.
-"""
+"""The actions that all drivers share: request with retries, search, wait."""
 
 from collections.abc import Callable, Generator, Hashable, Iterable
 from functools import cached_property

@@ -1,8 +1,5 @@
 """A driver on a trip with several stops, which are reserved all or none: plan it, then travel, cancel or not show
 up.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
 """
 
 from collections.abc import Generator

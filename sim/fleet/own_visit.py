@@ -1,8 +1,4 @@
-"""The visit of a vehicle that a user's own behaviour steers.
-
-``limited_by`` collects the scenario keys that limited a visit, so that the report can name them. ``drain_s`` is the key
-for a visit that the run's closing has cut short.
-"""
+"""The visit of a vehicle that a user's own behaviour steers."""
 
 from collections.abc import Callable, Generator
 from typing import Any

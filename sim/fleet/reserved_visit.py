@@ -1,8 +1,4 @@
-"""The ordinary visit: search, reserve, drive, plug in, charge, leave; or give up on the way.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
-"""
+"""The ordinary visit: search, reserve, drive, plug in, charge, leave; or give up on the way."""
 
 from collections.abc import Generator
 from typing import Any

@@ -1,8 +1,4 @@
-"""A driver's open tab of the web client, which reads their lists.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
-"""
+"""A driver's open tab of the web client, which reads their lists."""
 
 from collections.abc import Generator
 from contextlib import ExitStack

@@ -1,9 +1,4 @@
-"""Crowds: many drivers who want the same point at the same moment, at listed or at random times.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
-because a process of the history may send nothing more after an unknown outcome.
-"""
+"""Crowds: many drivers who want the same point at the same moment, at listed or at random times."""
 
 from collections import Counter
 from collections.abc import Generator, Sequence

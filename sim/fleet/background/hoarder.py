@@ -1,9 +1,4 @@
-"""A driver who keeps trying to get more reservations than the limits of a site or a node allow.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
-because a process of the history may send nothing more after an unknown outcome.
-"""
+"""A driver who keeps trying to get more reservations than the limits of a site or a node allow."""
 
 from collections.abc import Generator
 from itertools import count

@@ -1,9 +1,4 @@
-"""A client that repeats other clients' requests long after their response, to test that idempotency keys are kept.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
-because a process of the history may send nothing more after an unknown outcome.
-"""
+"""A client that repeats other clients' requests long after their response, to test that idempotency keys are kept."""
 
 from collections import deque
 from collections.abc import Generator

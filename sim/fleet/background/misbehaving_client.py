@@ -3,10 +3,6 @@
 Besides ordinary requests, the client acts on others' bookings and on ended bookings, reuses idempotency keys, and sends
 outdated ``If-Match`` versions. The client reads lists page by page. At the end of a visit it gives its bookings back, as
 far as the terms allow.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
-because a process of the history may send nothing more after an unknown outcome.
 """
 
 from collections.abc import Generator

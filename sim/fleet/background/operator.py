@@ -1,9 +1,5 @@
 """The operator, who changes prices and takes points out of service, and read-only clients that observe points and
 views.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
-because a process of the history may send nothing more after an unknown outcome.
 """
 
 from collections.abc import Generator

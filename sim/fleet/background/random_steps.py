@@ -3,9 +3,6 @@
 The client reserves, moves, starts, stops and cancels in any order, also other drivers' bookings and ended bookings,
 with optional fields and old versions. Under a used key it repeats the request, sends another command, or changes one
 field. It reads calendars and drivers' lists page by page.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
 """
 
 from collections.abc import Callable, Iterator

@@ -1,9 +1,4 @@
-"""Drivers who charge at stations that speak OCPP: with a card, with a reservation, or by app.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown). Each attempt gets a new identity,
-because a process of the history may send nothing more after an unknown outcome.
-"""
+"""Drivers who charge at stations that speak OCPP: with a card, with a reservation, or by app."""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence

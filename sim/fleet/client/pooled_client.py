@@ -1,8 +1,4 @@
-"""The fleet's client for real nodes, to each of which it has a limited number of connections.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
-"""
+"""The fleet's client for real nodes, to each of which it has a limited number of connections."""
 
 import asyncio
 from collections.abc import Coroutine

@@ -1,8 +1,4 @@
-"""Interprets a node's response for the client (``RequestOutcome``) and for the history (``recorded_response``).
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
-"""
+"""Interprets a node's response for the client (``RequestOutcome``) and for the history (``recorded_response``)."""
 
 from typing import Any
 

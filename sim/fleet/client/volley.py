@@ -1,8 +1,4 @@
-"""Volleys: many requests that are due at one moment, or evenly spread over a period.
-
-The history records each request with ``f``, the name of the operation (such as ``reserve``), and ``value``, its
-arguments. An outcome's kind is ``ok``, ``fail`` (no effect) or ``info`` (unknown).
-"""
+"""Volleys: many requests that are due at one moment, or evenly spread over a period."""
 
 from collections.abc import Generator, Iterable
 from functools import partial
