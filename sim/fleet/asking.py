@@ -123,6 +123,7 @@ class Asker:
         return (yield from self._driver.read(reservation_id))
 
     def _pause(self, until_s: float) -> Generator[Event, Any]:
+        """Wait until the next check of the app: in time for a reservation that was made, or when a vehicle leaves."""
         client = self._driver.client
         no_show_s = client.city.by_id[self._point_id].term_ms("no_show_s") / 1000
         shortest_s, longest_s = _PAUSE_S

@@ -28,7 +28,11 @@ _WITHOUT_HABITS: Json = {
 
 
 class OwnVisit:
-    """Starts a behaviour as a SimPy process, and records the vehicle's outcome from the behaviour's calls."""
+    """Starts a behaviour as a SimPy process, and records the vehicle's outcome from the behaviour's calls.
+
+    In the record, ``delays_s`` has an entry for each reservation that was granted, and ``held`` for each that isn't
+    cancelled.
+    """
 
     def __init__(self, driver: Driver, address: str, behaviour: Callable[[Car], Generator[Any, Any, Any]]) -> None:
         driver.plan = replaced(driver.plan, **_WITHOUT_HABITS)
@@ -61,9 +65,11 @@ class OwnVisit:
         self._record_outcome()
 
     def _record_outcome(self) -> None:
+        """Record how the vehicle ended, with the behaviour's first wish in place of the drawn plan."""
         driver = self._driver
         wish = self._record.first_wish
         driver.plan = wish or driver.plan
+        # A behaviour ignores these keys, so they have limited nothing.
         driver.limited_by -= _WITHOUT_HABITS.keys()
         outcome, facts = self._outcome()
         facts.setdefault("wished_ms", wish and driver.civil_ms(wish.wished_s))

@@ -34,6 +34,7 @@ class LateRepeater(BackgroundClient):
         self._answered.append((f, request, value))
 
     def _act(self) -> Generator[Event, Any]:
+        """Repeat a random remembered request at a random node."""
         if self._answered:
             f, request, value = self._rng.choice(self._answered)
             node_id = self._rng.choice(self._client.city.node_ids)

@@ -67,6 +67,11 @@ class PooledClient(FleetClient):
         request: Request | None = None,
         sent_ns: int | None = None,
     ) -> RequestOutcome:
+        """Wait for a free connection to the node, and then send and record the request as the base class does.
+
+        Requests that only *tidy up* at the end of the run share a smaller pool. ``sent_ns`` is given for a request that
+        has left.
+        """
         if node_id not in self._connections:
             self._connections[node_id] = asyncio.Semaphore(self.connections_max or self.scenario.client.connections_max)
         connections = self._connections[node_id]
