@@ -84,6 +84,10 @@ class Operation(APIRoute):
         fields = get_flat_params(self.dependant)  # the members of a query's model are plain fields, not ``Query``
         return [field.alias for field in fields if not isinstance(field.field_info, Path | Header)]
 
+    def analyse(self) -> None:
+        """Analyse the endpoint and its query's model now, instead of at the first request."""
+        get_flat_params(self.dependant)
+
     def __getattr__(self, name: str) -> Any:
         return getattr(self._analysed, name)
 

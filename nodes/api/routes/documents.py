@@ -12,14 +12,14 @@ from nodes.api.audiences import AUDIENCES, NO_METER, NO_POINT, document_for, wit
 from nodes.api.examples import ExampleContext, with_context, with_new_keys
 from nodes.api.middleware.caller import identity_of
 from nodes.api.openapi_30 import as_openapi_30
-from nodes.api.operations import CostlyRoute
+from nodes.api.operations import CostlyRoute, Operation
 from nodes.config import Metering
 from nodes.core.core import Core
 from nodes.core.point_search.index import Filters
 from nodes.domain.calendar import Window
 from nodes.domain.stations.station import Station
 from nodes.requests.principal import Principal, Role
-from nodes.util.long_work import in_thread
+from nodes.util.long_work import in_thread, paced
 
 _HOUR_MS = 3_600_000
 _CANDIDATES_MAX = 50
@@ -42,6 +42,8 @@ def document_routes(app: FastAPI, node: Core, station_at: _StationAt) -> list[Co
         if audience is not None and audience not in AUDIENCES:
             raise HTTPException(404, "there is no such file")
         async with building:  # the first time takes half a second
+            if app.openapi_schema is None:
+                await _analyse_operations(app)
             document = await in_thread(encoded, audience, node.clock.now_ms() // _HOUR_MS)
         if audience is not None:
             document = await in_thread(with_new_keys, document, node.clock.now_ms())
@@ -53,6 +55,17 @@ def document_routes(app: FastAPI, node: Core, station_at: _StationAt) -> list[Co
         return Response(document, media_type="application/json", headers={"Cache-Control": "private, no-cache"})
 
     return [CostlyRoute(path, serve, include_in_schema=False) for path in ("/openapi.json", "/docs/{audience}.json")]
+
+
+async def _analyse_operations(app: FastAPI) -> None:
+    """Analyse all operations on the event loop, before a thread builds the document.
+
+    FastAPI finds a parameter's schema by the parameter's identity. If the thread analysed an operation while the
+    operation's first request does so too, the thread could go on with the other's parameters, and find no schema.
+    """
+    async for route in paced(app.router.routes, at_once=2):
+        if isinstance(route, Operation):
+            route.analyse()
 
 
 def _context(

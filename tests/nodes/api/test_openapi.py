@@ -2,11 +2,13 @@
 
 import asyncio
 import sys
+import threading
 from importlib.util import find_spec
 from pathlib import Path
 
 import orjson
 import pytest
+from fastapi.routing import APIRoute
 
 from nodes.runtime.api_documents.openapi import openapi_document
 from tests.nodes.running import Client
@@ -105,3 +107,16 @@ async def test_the_node_conforms_to_its_document(client: Client, tmp_path: Path,
     output, _ = await process.communicate()
     assert process.returncode == 0, output.decode()[-8_000:]
     assert client.node.actor.journal.failure is None
+
+
+async def test_no_operation_is_analysed_in_the_thread_that_builds_the_document(client: Client, monkeypatch) -> None:
+    """A first request on the loop would analyse the operation a second time, and the document would fail with 500."""
+    threads = set()
+
+    def analysed(*arguments, **options):
+        threads.add(threading.current_thread())
+        return APIRoute(*arguments, **options)
+
+    monkeypatch.setattr("nodes.api.operations.APIRoute", analysed)
+    assert (await client.get("/docs/operators.json")).status == 200
+    assert threads == {threading.current_thread()}
