@@ -344,7 +344,7 @@ class Dispatcher:
             # A driver who reports energy would set their own bill.
             if self._metering is Metering.CHARGERS and principal.role is Role.DRIVER and reports_energy(request.action):
                 raise EnergyForbidden("only a charger or an operator reports energy; a driver stops without energy_wh")
-            if principal.nodes is not None:
+            if principal.nodes is not None:  # features learn from such a token that companies share the network
                 self.on_limited_token()
         if request.key is None:
             return request

@@ -115,14 +115,15 @@ class RefusalTracker:
         self._refuse(Refused.LOGIN, reason)
 
     def on_failed(self, reason: str, *, is_serious: bool) -> None:
-        """Log a failed connection other than a refused login.
+        """Log a failed connection other than a refused login, and forget a refusal by the broker that is now away.
 
         The first serious failure is a warning. A broker that is still starting is no such failure.
         """
-        if self.broker == self._refused_by:  # another member's absence doesn't mend a wrong password
+        if self.broker == self._refused_by:  # a refusal by another broker of the cluster still holds
             self._refusal = None
             self.on_change()
-        if is_serious and not isinstance(self._logged, str):
+        has_warned = isinstance(self._logged, str)
+        if is_serious and not has_warned:
             self._logged = reason
             _log.warning("broker %s: no connection, trying again: %s", self.broker, reason)
         else:
