@@ -212,7 +212,7 @@ def test_a_trip_is_cancelled_while_the_owner_of_a_stop_is_down(tmp_path: Path, u
         later = user.open(near.url, "/ui/#/mine", driver="Tilda", expects=lambda text: "503" in text)
         assert later.inner_text(".card.trip h3").startswith("Trip · "), "its stops can't be counted"
         press(page, "Cancel trip")
-        page.get_by_text("its stops are cancelled as soon as it is back").wait_for()
+        page.locator(".card.trip").get_by_text("its stops are cancelled as soon as it is back").wait_for()
         assert page.locator(".requests .notice").count() == 0
         stack.callback(start_far().stop)
         wait_until(lambda: ask(f"{near.url}/v1/reservations/{trip['stops'][1]['id']}").json["status"] == "CANCELED")

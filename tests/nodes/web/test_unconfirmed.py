@@ -119,9 +119,11 @@ def test_a_closed_notice_returns_with_its_booking_and_the_form_says_the_same(
     key = delayed[0].headers["idempotency-key"]
     assert ask(delayed[0].url, "POST", delayed[0].post_data_json, Idempotency_Key=key).status == 201
     row = notice(page, "The server has this booking: Porto dois")
-    assert page.inner_text("form:has(#start) .outcome") == "It has taken effect."
-    press_and_confirm(row.get_by_role("button", name="Cancel"))
-    page.locator("form .outcome").get_by_text("no such booking").wait_for()
+    page.locator("form .outcome .good").get_by_text("10:00").wait_for()
+    row.get_by_role("button", name="Keep").click()
+    (made,) = done(f"{network.server1.url}/v1/reservations?driver_id=Lia")["items"]
+    done(f"{network.server1.url}/v1/reservations/{made['id']}", "DELETE")
+    page.locator("form .outcome").get_by_text("has been cancelled since").wait_for()
 
 
 @pytest.mark.parametrize(

@@ -81,11 +81,12 @@ export function TripCard({ trip }) {
     question: () => [t("trip.cancel_ask"), t("trip.cancel"), t("trip.cancel_no")],
     onDone: (entry) => toast(explainDone(entry)),
   });
+  const awaitsNode = cancel.entry?.answer?.status === "CONFIRMED" && !areBookingsComplete();
   const lines = trip.stops.map((stop) => h(StopLine, { key: stop.id, stop }));
   const content = cardBody(
     h("h3", {}, tripTitle(trip.stops)),
     h("ol", { class: "stop-lines" }, lines),
-    buttonRow(cancel.button),
+    awaitsNode ? warningNote(t("trip.cancel_later")) : buttonRow(cancel.button),
     cancel.outcome,
   );
   return h("li", { class: "card trip" }, content);

@@ -14,7 +14,8 @@ import { progressOrFailure, useRequest } from "../core/ui/progress.js";
 import { refreshBookings } from "./bookings.js";
 
 /**
- * Return `{button, outcome, press}`. `options` has these members:
+ * Return `{button, outcome, press, entry}`; `entry` is that of the latest request.
+ * `options` has these members:
  * - `request()` returns the request for the outbox, several requests to send in order, or an error text.
  * - `question()` returns what to ask before: `[question, yes, no]`.
  * - `onDone(entry)` gets the last request's entry; `look` is the button's class.
@@ -57,6 +58,7 @@ export function useRequestButton(label, options) {
     button: actionButton(label, press, { class: options.look, disabled: isBusy }),
     outcome: outcomeArea(flaw ? errorText(flaw) : result),
     press,
+    entry,
   };
 }
 

@@ -5,7 +5,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { brief } from "../format.js";
 import { t } from "../i18n.js";
 import { onIdentity } from "../identity.js";
-import { hasTakenEffect, isOpen, stop, submit } from "../outbox.js";
+import { foundEffects, hasTakenEffect, isOpen, stop, submit } from "../outbox.js";
 import { explainDone, explainFailure, explainProblem } from "../problems.js";
 import { useDialog } from "./dialog.js";
 import { actionButton, linkButton } from "./elements.js";
@@ -72,6 +72,9 @@ function stopOnEdit(progress, entry) {
 
 /** Whether an entry of `useRequest` has ended without being done in time. */
 export const hasFailed = (entry) => entry !== null && !isOpen(entry) && (entry.state !== "done" || entry.isLate);
+
+/** Return the booking that a finished request has made: its response, or what was found without one. May be undefined. */
+export const bookingOf = (entry) => (entry.state === "done" ? entry.answer : foundEffects.get(entry.key)?.[0]);
 
 /**
  * Return an inline element that says why a request isn't done, or that it has taken effect after all. For a stopped
