@@ -62,8 +62,7 @@ def test_every_key_in_the_source_has_a_text() -> None:
     """Keys that are built at run time are covered by the tests of their pages and commands."""
     joined = site().files["js/joined.js"].body.decode()
     without_later = joined + "".join(
-        site().files[f"js/{name}.js"].body.decode()
-        for name in ("driver/move_dialog", "operator/billing/stop_charge", "core/map/streets")
+        site().files[f"js/{name}.js"].body.decode() for name in ("operator/billing/stop_charge", "core/map/streets")
     )
     for source, known in (
         (without_later, served("first_visit")),

@@ -16,9 +16,10 @@ import { buttonLink, buttonRow, caption, cardBody, linkTo, smallText } from "../
 import { useClock } from "../core/ui/hooks.js";
 import { icon, warningNote } from "../core/ui/icons.js";
 import { areBookingsComplete } from "./bookings.js";
+import { moveButton } from "./move_dialog.js";
 import { needsText } from "./needs_fields.js";
 import { isAffected } from "./notices.js";
-import { moveButton, useRequestButton } from "./request_buttons.js";
+import { useRequestButton } from "./request_buttons.js";
 import { placeName, positionText, wantedTime } from "./waiting.js";
 
 /** Return the card of a reservation or a place in line. */

@@ -2,9 +2,7 @@
 
 import { h } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { t } from "../core/i18n.js";
 import { inSafeOrder, isOutdated } from "../core/if_unchanged.js";
-import { toast } from "../core/toast.js";
 import { confirm } from "../core/ui/dialog.js";
 import { actionButton, errorText, outcomeArea } from "../core/ui/elements.js";
 import { useLatest } from "../core/ui/hooks.js";
@@ -76,12 +74,3 @@ async function sendInOrder(requests, send) {
 /** Return the note below a form that says why its request isn't done, and offers other ways. */
 export const failureNote = (text, ...buttons) =>
   warningNote(h("div", {}, h("p", {}, text), buttons), { role: "alert" });
-
-/** Return the button that loads and opens the dialog to move a reservation. */
-export const moveButton = (label, reservation) =>
-  actionButton(t(label), () =>
-    import("./move_dialog.js").then(
-      ({ askToMove }) => askToMove(reservation),
-      () => toast(t("problem.unreachable")),
-    ),
-  );

@@ -22,7 +22,8 @@ import {
 } from "../core/ui/elements.js";
 import { useClock, useGet, useOnChange } from "../core/ui/hooks.js";
 import { bookings } from "./bookings.js";
-import { moveButton, useRequestButton } from "./request_buttons.js";
+import { moveButton } from "./move_dialog.js";
+import { useRequestButton } from "./request_buttons.js";
 import { PowerShare } from "./session_power.js";
 
 const RING = 2 * Math.PI * 52;
