@@ -87,7 +87,7 @@ def test_the_places_in_the_list_are_those_in_the_code() -> None:
         for path in (*Path(nodes.__file__).parent.rglob("*.py"), Path(virtual_store.__file__))
         for node in ast.walk(ast.parse(path.read_text()))
         if isinstance(node, ast.Call)
-        and ast.unparse(node.func).rpartition(".")[2].lstrip("_") in ("buggify", "misbehaves")
+        and ast.unparse(node.func).rpartition(".")[2].lstrip("_") in ("buggify", "injects_fault")
         and node.args
         and isinstance(node.args[0], ast.Constant)
     ]
