@@ -35,6 +35,19 @@ async def place(tmp_path: Path, kind: Any, monkeypatch: pytest.MonkeyPatch) -> A
         yield restarted
 
 
+@pytest.fixture
+async def spoken(place: Site, monkeypatch: pytest.MonkeyPatch) -> asyncio.Future[None]:
+    """No quiet period ends before this future is done. On a slow host, a station may need longer to speak."""
+    future = asyncio.get_running_loop().create_future()
+    after_quiet = gateway.StationGateway._after_quiet
+
+    def after_speaking(*arguments: Any) -> None:
+        future.add_done_callback(lambda _: after_quiet(*arguments))
+
+    monkeypatch.setattr(gateway.StationGateway, "_after_quiet", after_speaking)
+    return future
+
+
 def trigger(kind: Any, number: int) -> dict[str, Any]:
     where = {"connector_id": number} if kind is Station16 else {"evse": {"id": number, "connector_id": 1}}
     return {"requested_message": "StatusNotification", **where}
@@ -59,23 +72,28 @@ async def test_a_silent_station_is_asked_for_each_connector(place: Site, kind: A
 @pytest.mark.slow
 @pytest.mark.parametrize("answer", ["Accepted", "Rejected", None])
 @pytest.mark.long_except("Accepted-Station16", "Rejected-Station201", "None-Station16")
-async def test_only_what_is_missing_is_asked_for_and_only_once(place: Site, kind: Any, answer: str | None) -> None:
+async def test_only_what_is_missing_is_asked_for_and_only_once(
+    place: Site, kind: Any, answer: str | None, spoken: Any
+) -> None:
     async with strict(place, kind) as station:
         station.responses["TriggerMessage"] = answer
         await station.shows("Available", 1)
+        spoken.set_result(None)
         assert await station.heard("TriggerMessage") == trigger(kind, 2)
         await until_a_later_station_is_asked(place, kind)
 
 
 @pytest.mark.slow
-async def test_a_station_that_boots_or_is_new_is_not_asked(place: Site, kind: Any) -> None:
+async def test_a_station_that_boots_or_is_new_is_not_asked(place: Site, kind: Any, spoken: Any) -> None:
     async with strict(place, kind) as station, strict(place, kind, station_id="NEW"):
         await station.boot()
+        spoken.set_result(None)
         await until_a_later_station_is_asked(place, kind)
 
 
 @pytest.mark.slow
-async def test_a_station_that_reports_by_itself_is_not_asked(place: Site, kind: Any) -> None:
+async def test_a_station_that_reports_by_itself_is_not_asked(place: Site, kind: Any, spoken: Any) -> None:
     async with strict(place, kind) as station:
         await asyncio.gather(station.shows("Available", 1), station.shows("Available", 2))
+        spoken.set_result(None)
         await until_a_later_station_is_asked(place, kind)
