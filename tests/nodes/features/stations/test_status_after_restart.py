@@ -36,7 +36,7 @@ async def place(tmp_path: Path, kind: Any, monkeypatch: pytest.MonkeyPatch) -> A
 
 
 @pytest.fixture
-async def spoken(place: Site, monkeypatch: pytest.MonkeyPatch) -> asyncio.Future[None]:
+async def spoken(monkeypatch: pytest.MonkeyPatch) -> asyncio.Future[None]:
     """No quiet period ends before this future is done. On a slow host, a station may need longer to speak."""
     future = asyncio.get_running_loop().create_future()
     after_quiet = gateway.StationGateway._after_quiet
