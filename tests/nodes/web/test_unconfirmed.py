@@ -102,10 +102,11 @@ def test_trying_again_after_30_seconds_reuses_the_key(network: WebNetwork, user:
     assert statuses(network, "Bia") == ["RESERVED"]
 
 
+@pytest.mark.parametrize(("driver", "is_kept"), [("Lia", False), ("Liv", True)])
 def test_a_closed_notice_returns_with_its_booking_and_the_form_says_the_same(
-    network: WebNetwork, user: BrowserUser
+    network: WebNetwork, user: BrowserUser, driver: str, is_kept: bool
 ) -> None:
-    page = open_page(network, user, "point/server2.porto", "Lia")
+    page = open_page(network, user, "point/server2.porto", driver)
     choose_ten(page)
     delayed: list[Any] = []
     page.route("**/v1/reservations", lambda route: (delayed.append(route.request), route.abort()))
@@ -120,10 +121,13 @@ def test_a_closed_notice_returns_with_its_booking_and_the_form_says_the_same(
     assert ask(delayed[0].url, "POST", delayed[0].post_data_json, Idempotency_Key=key).status == 201
     row = notice(page, "The server has this booking: Porto dois")
     page.locator("form .outcome .good").get_by_text("10:00").wait_for()
-    row.get_by_role("button", name="Keep").click()
-    (made,) = done(f"{network.server1.url}/v1/reservations?driver_id=Lia")["items"]
-    done(f"{network.server1.url}/v1/reservations/{made['id']}", "DELETE")
-    page.locator("form .outcome").get_by_text("has been cancelled since").wait_for()
+    if is_kept:
+        row.get_by_role("button", name="Keep").click()
+        (made,) = done(f"{network.server1.url}/v1/reservations?driver_id={driver}")["items"]
+        done(f"{network.server1.url}/v1/reservations/{made['id']}", "DELETE")
+    else:
+        press_and_confirm(row.get_by_role("button", name="Cancel"))
+    page.locator("form .outcome").get_by_text("has been cancelled since" if is_kept else "no such booking").wait_for()
 
 
 @pytest.mark.parametrize(
