@@ -2,7 +2,7 @@
 
 from array import array
 from collections import Counter, defaultdict, deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import ceil
 from pathlib import Path
@@ -134,8 +134,8 @@ class OcppMeasures:
 
     load: StationLoad
     latencies_ms: dict[str, array[float]]
-    calls_s: Sequence[float] = ()
-    """The time of each call of the load."""
+    calls_s: Mapping[str, Sequence[float]] = field(default_factory=dict)
+    """The time of each call of the load, by the station's node."""
 
     def value(self, figure: Figure) -> float | None:
         """Return a figure of ``sim.scenario.limits.parser.OF_STATIONS``; its ``kind`` is an action. None: no data."""
@@ -184,7 +184,7 @@ class _Reader:
     def __init__(self, duration_s: float) -> None:
         self.bucket_s = max(duration_s, 0.001) / _BUCKETS
         self.calls: defaultdict[str, _Tally] = defaultdict(_Tally)
-        self.calls_s = array("d")
+        self.calls_s: defaultdict[str, array[float]] = defaultdict(lambda: array("d"))
         self.commands: defaultdict[str, _Tally] = defaultdict(_Tally)
         self.buckets = [_Tally() for _ in range(_BUCKETS)]
         self.levels: list[tuple[int, int]] = []
@@ -224,7 +224,8 @@ class _Reader:
     def _take_call(self, line: Json, bucket: _Tally) -> None:
         outcome = line["outcome"]
         if "tidying" not in line:
-            self.calls_s.append(line["at_s"])
+            node_id = line["station"].rpartition("-")[0]  # a simulated station's id is like server1-cp2
+            self.calls_s[node_id].append(line["at_s"])
         for tally in () if "tidying" in line else (self.calls[line["action"]], bucket):
             tally.add(line)
             if _has_latency(line):

@@ -1,13 +1,13 @@
 """A run's headroom in words and as a table, which the page, the terminal and ``summary.md`` share."""
 
 from collections.abc import Sequence
-from decimal import Decimal
+from decimal import ROUND_DOWN, Context
 
-from sim.measure.headroom import ResourceRoom
+from sim.measure.headroom.estimate import ResourceRoom
 from sim.report.model import Report
 from sim.report.text_table import Table
 from sim.scenario.quantities import BROKER, SHARED_CORES, WRITER_SUFFIX
-from sim.util.wording import listed, numeral, percent
+from sim.util.wording import duration, listed, numeral, percent
 
 _ROWS_MAX = 8
 
@@ -21,10 +21,15 @@ def sentences(report: Report) -> list[str]:
         return [f"Headroom: no figure, because {headroom.why_none}."]
     first = headroom.resources[0]
     verb = "run" if first.name == SHARED_CORES else "runs"
-    window = f"{_time_words(report, first)}, with {numeral(first.requests_per_s, 2)} requests a second"
     room = f"{'none, ' if first.factor < 1 else ''}{_factor_words(first)} times this load"
-    bottleneck = f"{_resource_words(first.name)} {verb} out first ({percent(first.busy_share, 2)} busy {window})"
-    lines = [f"Headroom: {room}; {bottleneck}."]
+    bottleneck = f"{_resource_words(first.name)} {verb} out first ({_peak_words(report, first)})"
+    line = f"{room}; {bottleneck}."
+    if (limit := headroom.limit) is not None:
+        reason = f"because a node has at most {limit.bound:,} {limit.name}"
+        line = f"{_rounded_down(limit.factor)} times this load, {reason}. Without that limit: {line}"
+    if headroom.without_crowd is not None:
+        line += f" That peak is a crowd. Without the crowd: about {_rounded_down(headroom.without_crowd)} times."
+    lines = [f"Headroom: {line}"]
     if headroom.unmeasured:
         lines.append(f"This run couldn't measure {_unmeasured_words(headroom.unmeasured)}, which may run out earlier.")
     return lines
@@ -37,7 +42,7 @@ def table(report: Report) -> Table:
         [
             _resource_words(room.name),
             f"{_factor_words(room)} times",
-            percent(room.busy_share, 2),
+            f"{percent(room.busy_share, 2)}{' (estimated)' if room.is_estimated else ''}",
             percent(room.idle_share, 2),
             _time_words(report, room),
             f"{numeral(room.requests_per_s, 2)}/s",
@@ -49,16 +54,25 @@ def table(report: Report) -> Table:
 
 
 def _factor_words(room: ResourceRoom) -> str:
+    return f"{'at most' if room.is_saturated else 'about'} {_rounded_down(room.factor)}"
+
+
+def _rounded_down(factor: float) -> str:
     """Format a factor with two significant digits, because the estimate is no more exact."""
-    rounded = round(room.factor, 1 - Decimal(room.factor).adjusted())
-    return f"{'at most' if room.is_saturated else 'about'} {numeral(rounded)}"
+    return numeral(float(Context(prec=2, rounding=ROUND_DOWN).create_decimal(str(factor))))
+
+
+def _peak_words(report: Report, room: ResourceRoom) -> str:
+    """Return the busiest period with its rate, and with its busy share if that share was measured."""
+    rate = f"{numeral(room.requests_per_s, 2)} requests a second"
+    if room.is_estimated:
+        return f"estimated for the {_time_words(report, room)}, when {rate} were due"
+    return f"{percent(room.busy_share, 2)} busy in the {_time_words(report, room)}, with {rate}"
 
 
 def _time_words(report: Report, room: ResourceRoom) -> str:
-    run = report.run
-    start_s = run.civil_start.timestamp()
-    begin, end = (run.clock(round((start_s + at_s * run.scale) * 1000)) for at_s in (room.at_s, room.until_s))
-    return f"at {begin}" if begin == end else f"from {begin} to {end}"
+    """Return a period's length and beginning, because a short peak's two ends may be the same on a clock."""
+    return f"{duration((room.until_s - room.at_s) * report.run.scale)} from {report.run.clock_at(room.at_s)}"
 
 
 def _resource_words(name: str) -> str:

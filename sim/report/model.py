@@ -16,7 +16,7 @@ from sim.measure.drivers.results import Activity, Drivers
 from sim.measure.drivers.vehicle_outcomes import ClassOutcomes, HourlyService, Service
 from sim.measure.faults.effects import Fault
 from sim.measure.faults.outages import Outages
-from sim.measure.headroom import Headroom
+from sim.measure.headroom.estimate import Headroom
 from sim.measure.latency import LatencyPair
 from sim.measure.latency_breakdown import Queues, SlowRequest, WaySpread
 from sim.measure.limits.judging import LimitVerdict

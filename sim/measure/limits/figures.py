@@ -11,7 +11,7 @@ from sim.measure.actors import queue_lengths
 from sim.measure.contention.concentration import concentration, fairness
 from sim.measure.contention.race_count import count_races
 from sim.measure.drivers.vehicle_outcomes import NO_SHOW, ClassOutcomes
-from sim.measure.headroom import Headroom
+from sim.measure.headroom.estimate import Headroom
 from sim.measure.node_record import NodeRecord
 from sim.measure.points import PointFigures
 from sim.measure.propagation.lags import Propagation

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from nodes.features.points_files.draft import USUAL_POWER_W_MIN
 from sim.scenario.limits.parser import Limit
-from sim.scenario.limits.terms import HEADROOM, OF_STATIONS, Comparison, Figure, Number
+from sim.scenario.limits.terms import OF_STATIONS, Comparison, Figure, Number
 from sim.scenario.limits.units import count_warning
 from sim.scenario.schema import Scenario
 from sim.util.wording import duration, numeral
@@ -45,8 +45,6 @@ def _about_missing_data(comparison: Comparison, scenario: Scenario) -> Iterator[
         yield f"this scenario sends no {kind} request, so the limit measures nothing; such requests need {unsent[str(kind)]}"
     if not scenario.network.stations.per_node and any(figure.name in OF_STATIONS for figure in figures):
         yield "this scenario has no stations, so the limit has no data; set network.stations.per_node"
-    if not scenario.has_vehicles and not scenario.network.stations.per_node and Figure(HEADROOM) in figures:
-        yield "headroom leaves out crowds, and this scenario has no other load, so the limit has no data"
     has_faults = scenario.fault_kinds or scenario.virtual.crash_at_commit_share
     if not has_faults and any(figure.name == "recovery_s" for figure in figures):
         yield (

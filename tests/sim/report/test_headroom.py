@@ -1,9 +1,14 @@
 """The headroom in the summary, on the page and in limits, in virtual time and on real nodes."""
 
 import json
+import re
+from types import SimpleNamespace
 
 import pytest
 
+from sim.measure.headroom.estimate import LimitRoom
+from sim.measure.headroom.of_run import first_limit
+from sim.measure.run_metadata import Gauges
 from tests.sim.cli.commands import recarga
 from tests.sim.report.load_tests import plain, play
 
@@ -11,20 +16,52 @@ pytestmark = pytest.mark.slow
 LIMIT = ["headroom >= 3"]
 
 
-def test_summary_page_and_limit_have_one_figure_that_a_crowd_and_a_fault_do_not_lower(tmp_path):
+def test_summary_page_and_limit_have_one_figure_that_a_fault_does_not_lower(tmp_path):
     fleet = {"rate_per_s": 8}
     text, report = play(tmp_path / "calm", 30, fleet=fleet, slo=LIMIT)
     factor = report["headroom"]["factor"]
     assert (report["slo"][0]["figure"], report["verdict"]) == (factor, "PASS")
     (line,) = (line for line in text.splitlines() if line.startswith("Headroom"))
-    assert f"about {float(f'{factor:.2g}'):,g} times this load; server1's CPU runs out first" in line
+    (said,) = re.findall(r"about ([\d.]+) times this load; server1's CPU runs out first", line)
+    assert 0.9 * factor <= float(said) <= factor
     assert line in (tmp_path / "calm/summary.md").read_text().replace("\\", "")
     assert "server1's writer" in plain((tmp_path / "calm/report.html").read_text())
 
-    crowds = [{"drivers": 500, "at_s": 5}]
     faults = [{"kind": "cpu_slow", "node": "server1", "factor": 20, "at_s": 15, "for_s": 4}]
-    _, rough = play(tmp_path / "rough", 30, fleet=fleet | {"crowds": crowds}, faults=faults)
+    _, rough = play(tmp_path / "rough", 30, fleet=fleet, faults=faults)
     assert rough["headroom"]["factor"] == pytest.approx(factor, rel=0.3)
+
+
+def test_a_crowd_is_load_and_the_rest_gets_a_second_figure(tmp_path):
+    _, calm = play(tmp_path / "calm", 30, fleet={"rate_per_s": 8})
+    text, report = play(tmp_path / "crowded", 30, fleet={"rate_per_s": 8, "crowds": [{"drivers": 500, "at_s": 5}]})
+    headroom = report["headroom"]
+    assert headroom["factor"] < calm["headroom"]["factor"] / 4
+    assert headroom["without_crowd"] == pytest.approx(calm["headroom"]["factor"], rel=0.2)
+    assert "in the 1 s from 5 s, with 5" in text
+    assert "That peak is a crowd. Without the crowd: about " in text
+
+
+@pytest.mark.parametrize(
+    ("sections", "words", "factor"),
+    [
+        ({"network": {"points_per_node": 2_000}}, "10 times this load, because a node has at most 20,000 points.", 10),
+        (
+            {"network": {"nodes": 2, "points_per_node": 40}, "virtual": {"limits": {"view_points_max": 120}}},
+            "120 points in its view.",
+            3,
+        ),
+    ],
+)
+def test_a_stated_limit_that_comes_first_is_the_figure(tmp_path, sections, words, factor):
+    text, report = play(tmp_path / "run", 25, fleet={"rate_per_s": 5}, slo=["headroom >= 11"], **sections)
+    assert (report["headroom"]["factor"], report["verdict"]) == (factor, "FAIL")
+    assert words in text
+
+
+def test_the_stations_of_a_node_are_a_stated_limit():
+    recording = SimpleNamespace(gauges=Gauges())
+    assert first_limit(recording, [], stations_per_node=1_000) == LimitRoom("stations", 5_000, 5)
 
 
 def test_a_limit_without_a_figure_fails_and_says_why(tmp_path):
@@ -75,3 +112,26 @@ def test_real_nodes_measure_all_resources_and_a_comparison_leads_with_the_predic
     predicted_ms, measured_ms = (report["headroom"]["cpu_per_request_ms"] for report in (predicted, measured))
     assert ("recarga calibrate" in said.out) == (abs(predicted_ms / measured_ms - 1) > 0.25)
     assert "Does the prediction hold?" in (tmp_path / "compared.html").read_text()
+
+
+@pytest.mark.system
+def test_real_nodes_on_a_faster_clock_find_a_peak_that_a_crash_hides(tmp_path):
+    """Eight seconds of the scenario pass each second. The crowd of 200 comes while its point's owner is down."""
+    sections = {
+        "network": {"nodes": 2, "points_per_node": 100},
+        "fleet": {"rate_per_s": 3, "crowds": [{"drivers": 200, "at_s": 72, "point": "server2.p001"}]},
+        "faults": [{"kind": "crash", "node": "server2", "at_s": 64, "for_s": 16}],
+        "time": {"duration_s": 88, "scale": 8},
+        "generator": {"late_ms_p99_max": 5_000},
+        "slo": [],
+    }
+    text, report = play(tmp_path / "run", 88, "--mode", "local", **sections)
+    headroom = report["headroom"]
+    rooms = {room["name"]: room for room in headroom["resources"]}
+    room = rooms["server2"]
+    assert room["is_estimated"], text
+    assert room["at_s"] - 0.01 <= 72 / 8 < room["until_s"]
+    assert (room["until_s"] - room["at_s"]) * 8 == pytest.approx(1)
+    assert 200 <= room["requests_per_s"] <= 260
+    assert room["factor"] < rooms["server1"]["factor"]
+    assert headroom["without_crowd"] > 2 * headroom["factor"]

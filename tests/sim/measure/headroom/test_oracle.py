@@ -13,14 +13,9 @@ from random import Random
 
 import pytest
 
-from sim.scenario.cpu import default_profile
 from tests.sim.cli.commands import recarga
+from tests.sim.measure.headroom.machines import BOTTLENECKS, LIMITS, VISITOR, failed_limits, machine
 
-BOTTLENECKS = ("node", "writer", "broker", "cores")
-LIMITS = ["p95 < 2s", "error_rate < 1 %"]
-VISITOR = {"lead_s": 0, "stay_s": 300, "walk_up_share": 0, "cancel_share": 1, "patience_s": 60, "think_s": 0.2}
-SEARCH_US = 8_000
-"""The cost of a search on the slow machine. All other costs keep their proportions in the shipped profile."""
 NIGHTLY_SEEDS = range(*map(int, os.environ.get("HEADROOM_SEEDS", "200:220").split(":")))
 SEEDS = [
     *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(len(BOTTLENECKS))),
@@ -44,24 +39,6 @@ class Drawn:
         companies = rng.choice([0, min(nodes, rng.randint(2, 3))]) if nodes > 1 else 0
         return cls(seed, bottleneck, nodes, companies, rng.randint(200, 400))
 
-    def machine(self, slowness: float) -> dict:
-        """Return the section ``virtual``, in which all work takes ``slowness`` times as long."""
-        profile = default_profile().model_dump(exclude_none=True)
-        factor = slowness * SEARCH_US / profile["loop_us"]["search"]
-        if self.bottleneck != "node":
-            factor /= 10
-        for part in ("loop_us", "writer_us"):
-            profile[part] = {name: cost_us * factor for name, cost_us in profile[part].items()}
-        virtual = {"cpu": profile}
-        if self.bottleneck == "writer":
-            profile["writer_us"]["record"] = slowness * 8_000 * self.nodes
-            virtual["fsync_ms"] = 20
-        elif self.bottleneck == "broker":
-            virtual["broker_us"] = slowness * 75_000 / self.nodes
-        elif self.bottleneck == "cores":
-            virtual["cores"] = 0.15
-        return virtual
-
     def play(self, folder: Path, rate: float, duration_s: float, slowness: float = 1) -> dict:
         """Return the report of short visits at a steady rate."""
         companies = [{"name": f"c{number}", "share": number + 1} for number in range(self.companies)]
@@ -71,7 +48,7 @@ class Drawn:
             "time": {"duration_s": f"{duration_s}s"},
             "network": {"nodes": self.nodes, "points": self.points, "companies": companies},
             "fleet": {"rate_per_s": rate, "popularity_zipf_s": 0, "look_radius_m": 3_000, "classes": [VISITOR]},
-            "virtual": self.machine(slowness),
+            "virtual": machine(self.bottleneck, self.nodes, slowness),
             # No response waits for the broker, but the nodes' views do.
             "slo": [*LIMITS, "p95(staleness_ms) < 5s"] if self.nodes > 1 else LIMITS,
         }
@@ -81,10 +58,6 @@ class Drawn:
 
     def kind_of(self, resource: str) -> str:
         return next((kind for kind in BOTTLENECKS if resource.endswith(kind)), "node")
-
-
-def failed_limits(report: dict) -> list[str]:
-    return [limit["limit"] for limit in report["slo"] if limit["verdict"] != "PASS"]
 
 
 @pytest.mark.parametrize("seed", SEEDS)
