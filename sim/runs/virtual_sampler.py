@@ -34,6 +34,8 @@ class VirtualSampler:
         self._charged_s = self._world.machines.cpu_seconds()
         self._cpu_s = dict.fromkeys(self._charged_s, 0.0)
         self._recorder.begin(self._read_nodes(), self._cpu_s)
+        while self._ends_s and self._ends_s[-1] <= self._read_s:  # the set-up of many stations takes whole steps
+            self._recorder.end_step(self._ends_s.pop(), {})
         self._begin_step()
 
     def end_with_this_step(self) -> None:

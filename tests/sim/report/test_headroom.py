@@ -59,6 +59,13 @@ def test_a_stated_limit_that_comes_first_is_the_figure(tmp_path, sections, words
     assert words in text
 
 
+def test_the_set_up_of_stations_is_not_taken_for_idle_work(tmp_path):
+    network = {"points_per_node": 40, "stations": {"per_node": 8, "cards_only": True}}
+    _, report = play(tmp_path / "run", 30, network=network, fleet={"rate_per_s": 5}, virtual={"fsync_ms": 300})
+    assert report["usage"]["nodes"]["server1"]["cpu_share"][:10] == [None] * 10
+    assert report["headroom"]["factor"] > 1
+
+
 def test_the_stations_of_a_node_are_a_stated_limit():
     recording = SimpleNamespace(gauges=Gauges())
     assert first_limit(recording, [], stations_per_node=1_000) == LimitRoom("stations", 5_000, 5)

@@ -37,6 +37,9 @@ FAULTS = {
     "gossip_repeat": {"share": 0.8},
     "gossip_forge": {"per_s": 20},
 }
+SLOWNESS = {"node": 0.4, "writer": 0.2, "broker": 0.08, "cores": 0.35}
+"""Makes the machines so slow that they take a few times the drawn loads."""
+STATION_LIMITS = ["p95(ocpp.latency_ms) < 2000", "ocpp.errors <= 1 % * ocpp.calls"]
 STATIONS = {"cards_only": True, "pause_s": {"exponential": 15}, "energy_wh": {"uniform": [1000, 2000]}}
 
 
@@ -84,7 +87,6 @@ class Drawn:
             "ramp": [(0, 1), *peak],
             "steps": [(20, 1), (20, self.height / 2), (begin_s, self.height / 2), *peak, (end_s, 1)],
             "large crowd": [(0, 1)],
-            "stations": [(0, 1)],
         }.get(self.shape, [(begin_s, 1), *peak, (end_s, 1)])
         level = times * self.rate
         corners += [(LOAD_S, 1), (LOAD_S, 0)]
@@ -105,9 +107,6 @@ class Drawn:
             "points_per_node": max(100, round(100 * times)),
             "area": {"radius_m": 3_000 * sqrt(max(1, times))},
         }
-        if self.shape == "stations":
-            storm = {"at_s": self.peak_at_s, "for_s": 1}
-            network["stations"] = STATIONS | {"per_node": round(20 * times), "ramp_s": 20, "storms": [storm]}
         fleet = {
             "ramp": self.ramp(times),
             "crowds": [*self.crowds(times), *more_crowds],
@@ -116,6 +115,10 @@ class Drawn:
             "meter_every_s": 10,
             "classes": [VISITOR],
         }
+        if self.shape == "stations":
+            storm = {"at_s": self.peak_at_s, "for_s": 1}
+            network["stations"] = STATIONS | {"per_node": round(20 * times), "ramp_s": 20, "storms": [storm]}
+            fleet = {"vehicles": None, "meter_every_s": 2, "crowds": list(more_crowds)}
         fault = {"kind": self.fault, "at_s": self.peak_at_s - 1, "for_s": self.peak_s + 2} | FAULTS[self.fault]
         scenario = {
             "name": "drawn",
@@ -125,13 +128,9 @@ class Drawn:
             "fleet": fleet | ({"pause_s": {"uniform": [1, 2]}} if self.shape == "users" else {}),
             "virtual": machine(self.bottleneck, self.nodes, SLOWNESS[self.bottleneck]),
             "faults": [fault] if has_fault else [],
-            "slo": LIMITS,
+            "slo": STATION_LIMITS if self.shape == "stations" else LIMITS,
         }
         folder.with_suffix(".json").write_text(json.dumps(scenario))
         said = recarga("run", folder.with_suffix(".json"), "--out", folder)
         assert (folder / "report.json").exists(), said.out + said.err
         return said.out, json.loads((folder / "report.json").read_text())
-
-
-SLOWNESS = {"node": 0.4, "writer": 0.2, "broker": 0.08, "cores": 0.35}
-"""Makes the machines so slow that they take a few times the drawn loads."""
