@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from sim.measure.headroom import SATURATED
 from sim.measure.headroom.load import Demand, Load, Period
-from sim.measure.headroom.peaks import ROUNDING_S, WINDOW_REQUESTS_MIN, Peak, peaks_of, windows_of
+from sim.measure.headroom.peaks import ROUNDING_S, WINDOW_REQUESTS_MIN, Peak, Window, peaks_of, windows_of
 from sim.measure.node_record import BusyTimes
 from sim.util.wording import listed
 
@@ -192,19 +192,26 @@ class _Resource:
         self._gaps = list(accumulate(has_gaps, initial=0))
         """Running count of the steps that have a fault or no reading."""
 
-    def uses(self, demand: Demand, found: Iterable[Peak]) -> Iterator[_Use]:
-        """Yield the use in each window and at its peak. In a window with a fault, a request has the run's mean cost."""
+    def uses(self, demand: Demand, peaks: Sequence[Peak]) -> Iterator[_Use]:
+        """Yield the use in each window and at its peak."""
+        windows = [peak.window for peak in peaks if self._is_measured(peak.window.steps)]
+        busiest = max(windows, key=self._share_in, default=None)
+        # A request during a fault costs as much as in the busiest window, and no less than the run's mean.
         mean_cost_s = self._load_s / max(1, self._steps.healthy_count(demand.done_s))
-        for peak in found:
-            window = peak.window.period
-            if not self._is_measured(peak.window.steps):
-                yield _Use(mean_cost_s * peak.per_s, peak.period, is_estimated=True)
+        hidden_cost_s = mean_cost_s if busiest is None else max(mean_cost_s, self._cost_s(busiest, demand))
+        for window, period, per_s in peaks:
+            if not self._is_measured(window.steps):
+                yield _Use(hidden_cost_s * per_s, period, is_estimated=True)
                 continue
-            window_s = self._load_in(peak.window.steps)
-            yield _Use(window_s / window.length_s, window, is_estimated=False)
-            if peak.period != window:
-                cost_s = window_s / max(1, window.count(demand.done_s))
-                yield _Use(self._checked(cost_s * peak.per_s, peak.period), peak.period, is_estimated=True)
+            yield _Use(self._share_in(window), window.period, is_estimated=False)
+            if period != window.period:
+                yield _Use(self._checked(self._cost_s(window, demand) * per_s, period), period, is_estimated=True)
+
+    def _share_in(self, window: Window) -> float:
+        return self._load_in(window.steps) / window.period.length_s
+
+    def _cost_s(self, window: Window, demand: Demand) -> float:
+        return self._load_in(window.steps) / max(1, window.period.count(demand.done_s))
 
     def _checked(self, share: float, period: Period) -> float:
         """Return the estimated share of a peak, with a margin if the peak's steps are too long to show that share."""

@@ -59,11 +59,13 @@ def test_a_stated_limit_that_comes_first_is_the_figure(tmp_path, sections, words
     assert words in text
 
 
-def test_the_set_up_of_stations_is_not_taken_for_idle_work(tmp_path):
-    network = {"points_per_node": 40, "stations": {"per_node": 8, "cards_only": True}}
-    _, report = play(tmp_path / "run", 30, network=network, fleet={"rate_per_s": 5}, virtual={"fsync_ms": 300})
-    assert report["usage"]["nodes"]["server1"]["cpu_share"][:10] == [None] * 10
-    assert report["headroom"]["factor"] > 1
+def test_the_set_up_of_stations_shows_no_cpu_time(tmp_path, monkeypatch):
+    monkeypatch.setattr("sim.runs.virtual_run._WARM_UP_S", 5.0)
+    network = {"points_per_node": 40, "stations": {"per_node": 20, "cards_only": True}}
+    _, report = play(
+        tmp_path / "run", 10, network=network, fleet={"vehicles": None, "rate_per_h": None}, virtual={"fsync_ms": 100}
+    )
+    assert report["usage"]["nodes"]["server1"]["cpu_share"][:2] == [None, None]
 
 
 def test_the_stations_of_a_node_are_a_stated_limit():

@@ -75,7 +75,7 @@ class Drawn:
             peak_at_s=round(rng.uniform(30, 45), 1),
             peak_s=1 if shape == "large crowd" else rng.randint(2, 10),
             crowd=rng.randint(60, 400) if shape == "large crowd" else rng.randint(2, 5),
-            quiet_s=rng.choice([600, 3_600, 7_200]),
+            quiet_s=rng.choice([600, 1_800, 7_200]),
         )
 
     def ramp(self, times):
@@ -117,8 +117,12 @@ class Drawn:
         }
         if self.shape == "stations":
             storm = {"at_s": self.peak_at_s, "for_s": 1}
-            network["stations"] = STATIONS | {"per_node": round(20 * times), "ramp_s": 20, "storms": [storm]}
-            fleet = {"vehicles": None, "meter_every_s": 2, "crowds": list(more_crowds)}
+            network["stations"] = STATIONS | {
+                "per_node": round(24 / self.nodes * times),
+                "ramp_s": 20,
+                "storms": [storm],
+            }
+            fleet = {"vehicles": None, "meter_every_s": 3, "crowds": list(more_crowds)}
         fault = {"kind": self.fault, "at_s": self.peak_at_s - 1, "for_s": self.peak_s + 2} | FAULTS[self.fault]
         scenario = {
             "name": "drawn",
@@ -126,7 +130,9 @@ class Drawn:
             "time": {"duration_s": f"{LOAD_S + (self.quiet_s if has_quiet_time else 0)}s", "drain_s": "5s"},
             "network": network,
             "fleet": fleet | ({"pause_s": {"uniform": [1, 2]}} if self.shape == "users" else {}),
-            "virtual": machine(self.bottleneck, self.nodes, SLOWNESS[self.bottleneck]),
+            "virtual": machine(
+                self.bottleneck, self.nodes, SLOWNESS[self.bottleneck] * (2 if self.shape == "stations" else 1)
+            ),
             "faults": [fault] if has_fault else [],
             "slo": STATION_LIMITS if self.shape == "stations" else LIMITS,
         }

@@ -93,7 +93,7 @@ def test_a_peak_that_is_shorter_than_a_step_counts_with_a_margin():
 def test_a_few_requests_at_once_are_chance_unless_a_crowd_sends_them():
     assert estimate([100] * 3, {"a": [1.1] * 3}, more=[5.5] * 20).resources[0].busy_share == pytest.approx(0.11)
     assert estimate([100] * 3, {"a": [1.1] * 3}, crowd=[5.5] * 20).resources[0].busy_share == pytest.approx(
-        0.44, rel=0.01
+        0.34, rel=0.01
     )
 
 

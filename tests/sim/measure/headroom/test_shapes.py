@@ -95,7 +95,7 @@ def judge(seed, folder):
     promised = factors.get(Random(seed).choice(list(variants)), factors["calm"])
     _, report = drawn.play(folder / "promised", times=promised)
     share = busiest_share(folder / "promised", drawn.peak_s)
-    print(drawn, {name: round(factor, 2) for name, factor in factors.items()}, f"then {share:.2f} busy")
+    print(drawn, {name: round(factor, 2) for name, factor in factors.items()}, f"then {share:.2f} busy", flush=True)
     assert share <= 0.95
     assert failed_limits(report) == []
     assert max(factors.values()) <= 1.1 * factors["calm"]
