@@ -122,11 +122,11 @@ class _Steps:
         measured = [step for step in steps if times_s[step] is not None]
         return sum(times_s[step] or 0.0 for step in measured) / self.length_s(measured) if measured else None
 
-    def quiet_periods(self, demand: Demand) -> Iterator[list[int]]:
+    def quiet_periods(self, due_s: Sequence[float]) -> Iterator[list[int]]:
         """Yield runs of steps without requests and faults that are long enough to show an idle share."""
         quiet: list[int] = []
         for step, period in enumerate(self.periods):
-            is_quiet = step not in self.disturbed and not period.count(demand.due_s)
+            is_quiet = step not in self.disturbed and not period.count(due_s)
             quiet = [*quiet, step] if is_quiet else []
             if self.length_s(quiet) >= _IDLE_S_MIN:
                 yield quiet
@@ -142,7 +142,7 @@ def headroom(
     history.
     """
     steps = _Steps(busy, faults)
-    requests = steps.healthy_count(load.whole.due_s)
+    requests = steps.healthy_count(load.recorded_s)
     if requests < WINDOW_REQUESTS_MIN:
         where = " outside faults" if requests < len(load.whole.due_s) else ""
         return Headroom(why_none=f"an estimate needs {WINDOW_REQUESTS_MIN} requests{where}, and the run had {requests}")
@@ -151,7 +151,7 @@ def headroom(
     if silent_nodes := [name for name in unmeasured if name in node_ids]:
         return Headroom(unmeasured=unmeasured, why_none=f"the CPU time of {listed(silent_nodes)} was not measured")
 
-    quiet_periods = list(steps.quiet_periods(load.whole))
+    quiet_periods = list(steps.quiet_periods(load.recorded_s))
     windows = windows_of(load.whole, steps.edges_s)
     whole_peaks = peaks_of(load.whole, load.whole, windows, steps.edges_s, 1 / scale)
     rush = _hidden_rush(load, steps, scale)
@@ -166,12 +166,14 @@ def headroom(
         load_s = max(0.0, mean_share - idle_share) * steps.length_s(steps.healthy)
         nodes_s += load_s if name in node_ids else 0.0
         resource = _Resource(steps, times_s, idle_share, load_s)
-        uses = list(resource.uses(load.whole, whole_peaks))
-        if (own := load.by_resource.get(name)) is not None:
+        own = load.by_resource.get(name)
+        # Every request gives the nodes work, but a peak of reads gives a writer or the broker none.
+        uses = list(resource.uses(load.whole, whole_peaks)) if own is None or name in node_ids else []
+        if own is not None:
             uses += resource.uses(own, peaks_of(own, load.whole, windows, steps.edges_s, 1 / scale))
         if rush is not None and (usual_share := steps.share(times_s, rush.usual_steps)):
             uses.append(_Use(rush.ratio * (usual_share - idle_share), rush.period, is_estimated=True))
-        if room := _room(name, uses, idle_share, load.whole, scale):
+        if room := _room(name, uses, idle_share, load.recorded_s, scale):
             rooms.append(room)
     if not rooms:
         return Headroom(unmeasured=unmeasured, why_none="the load took no CPU time that could be measured")
@@ -255,7 +257,9 @@ def _hidden_rush(load: Load, steps: _Steps, scale: float) -> _Rush | None:
     return _Rush(period, levels[period] / fmean(usual_levels), usual_steps)
 
 
-def _room(name: str, uses: Sequence[_Use], idle_share: float, whole: Demand, scale: float) -> ResourceRoom | None:
+def _room(
+    name: str, uses: Sequence[_Use], idle_share: float, due_s: Sequence[float], scale: float
+) -> ResourceRoom | None:
     """Return the room of a resource in its busiest period; None if the load doesn't use the resource."""
     busiest = max(uses)
     if busiest.share <= 0 and idle_share < SATURATED:
@@ -270,7 +274,7 @@ def _room(name: str, uses: Sequence[_Use], idle_share: float, whole: Demand, sca
         idle_share=idle_share,
         at_s=period.from_s,
         until_s=period.until_s,
-        requests_per_s=period.count(whole.due_s) / period.length_s / scale,
+        requests_per_s=period.count(due_s) / period.length_s / scale,
         is_saturated=any(idle_share + use.share >= SATURATED for use in uses if not use.is_estimated),
         is_estimated=busiest.is_estimated,
     )

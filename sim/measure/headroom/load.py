@@ -3,13 +3,16 @@
 from array import array
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from sim.measure.columns import column
+from sim.measure.columns import Operations, column
 from sim.measure.recording import Recording
-from sim.scenario.quantities import WRITER_SUFFIX
+from sim.scenario.quantities import BROKER, WRITER_SUFFIX
+
+_HELD_UP_S_MIN = 0.5
+"""Shortest wait for a decision, with all retries, that delays a vehicle's later requests noticeably."""
 
 
 class Period(NamedTuple):
@@ -56,11 +59,17 @@ class Load:
 
     whole: Demand = field(default_factory=Demand)
     by_resource: defaultdict[str, Demand] = field(default_factory=lambda: defaultdict(Demand))
-    """For a writer, the changes of its node's points. For a node, these changes, and its part of all requests."""
+    """The requests that give a resource work.
+
+    A writer has the changes of its node's points. A node has these changes, and its part of all requests. The broker has all
+    changes, of which a crowd makes only one.
+    """
     arrivals: Demand = field(default_factory=Demand)
     """The first request of each vehicle."""
     users: Mapping[Period, float] = field(default_factory=dict)
     """The number of users in each step of a closed model."""
+    recorded_s: list[float] = field(default_factory=list)
+    """When the requests were due by the history, in order. The demands have them as if no driver had been held up."""
 
 
 def load_of(
@@ -74,28 +83,51 @@ def load_of(
     operations = recording.operations
     owners = list(operations.nodes)
     read = operations.functions.get("read")
-    of_crowds = {row for crowds in recording.crowd_rows.values() for rows in crowds.values() for row in rows}
+    crowds = [rows for numbered in recording.crowd_rows.values() for rows in numbered.values()]
+    of_crowds = {row for rows in crowds for row in rows}
+    followers = {row for rows in crowds for row in rows[1:]}
     load = Load(users=users)
     arrived = set()
-    for row, due_ns in enumerate(operations.intended_ns):
-        if row in operations.retry_of or row in left_out:
+    for row, due_s in _first_attempts(operations):
+        if row in left_out:
             continue
-        due_s = due_ns / 1e9
-        done_s = max(due_ns, operations.done_ns[row]) / 1e9
+        recorded_s = operations.intended_ns[row] / 1e9
+        done_s = max(recorded_s, operations.done_ns[row] / 1e9)
+        load.recorded_s.append(recorded_s)
         # Requests are dealt out evenly, because clients avoid a node during a fault, which is no peak at the others.
         resources = {node_ids[row % len(node_ids)]}
         if operations.function[row] != read:
             owner = owners[operations.owner[row]]
             resources |= {owner, owner + WRITER_SUFFIX}
+            if row not in followers:
+                resources.add(BROKER)
         for demand in (load.whole, *(load.by_resource[name] for name in resources)):
             demand.add(due_s, done_s, is_of_crowd=row in of_crowds)
         if (vehicle := operations.vehicle[row]) >= 0 and vehicle not in arrived:
             arrived.add(vehicle)
             load.arrivals.add(due_s, due_s)
     for node_id, times_s in calls_s.items():
-        for demand in (load.whole, load.by_resource[node_id], load.by_resource[node_id + WRITER_SUFFIX]):
+        load.recorded_s += times_s
+        for demand in (load.whole, *(load.by_resource[name] for name in (node_id, node_id + WRITER_SUFFIX, BROKER))):
             demand.due_s.extend(times_s)
             demand.done_s.extend(times_s)
+    load.recorded_s.sort()
     for demand in (load.whole, load.arrivals, *load.by_resource.values()):
         demand.sort()
     return load
+
+
+def _first_attempts(operations: Operations) -> Iterator[tuple[int, float]]:
+    """Yield the row of each first attempt, and when the attempt would have been due if its vehicle had never been held up.
+
+    The vehicles that a fault has held up all go on at its end, which is no peak of the load.
+    """
+    held_up_s: defaultdict[int, float] = defaultdict(float)
+    last_wait_s: dict[int, float] = {}
+    for row, vehicle in enumerate(operations.vehicle):
+        if row not in operations.retry_of:
+            if (wait_s := last_wait_s.pop(vehicle, 0.0)) >= _HELD_UP_S_MIN:
+                held_up_s[vehicle] += wait_s
+            yield row, max(0.0, operations.intended_ns[row] / 1e9 - held_up_s.get(vehicle, 0.0))
+        if vehicle >= 0:
+            last_wait_s[vehicle] = (operations.done_ns[row] - operations.first_due_ns(row)) / 1e9

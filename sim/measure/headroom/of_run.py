@@ -14,8 +14,8 @@ from sim.measure.headroom.load import Period, load_of
 from sim.measure.node_record import NodeRecord
 from sim.measure.recording import Recording
 
-_AFTER_CROWD_S = 1
-"""Time after a crowd's last response in which its winners cancel, and gossip spreads the changes."""
+_AFTERWARDS_S = 1
+"""Time after a fault or a crowd in which the drivers who have waited go on, and gossip spreads the changes."""
 
 
 def headroom_of_run(
@@ -33,7 +33,9 @@ def headroom_of_run(
             why_none="the run has no record of the nodes' CPU time (virtual.cpu: none, or an older version)"
         )
     scale = recording.begin.scale
-    periods = [Period(fault.broken.at_s, fault.mended_s + (fault.lingered_s or 0.0)) for fault in faults]
+    periods = [
+        Period(fault.broken.at_s, fault.mended_s + (fault.lingered_s or 0.0) + _AFTERWARDS_S) for fault in faults
+    ]
     if (left_s := record.busy.left_s) is not None and left_s >= load_s:
         # The drivers who are sent away at the end all cancel or unplug at once, which is no load.
         periods.append(Period(left_s, nextafter(left_s, inf)))
@@ -97,4 +99,4 @@ def _period_of(recording: Recording, rows: Sequence[int]) -> Period:
     operations = recording.operations
     first_ns = min(operations.intended_ns[row] for row in rows)
     last_ns = max(max(operations.sent_ns[row], operations.done_ns[row]) for row in rows)
-    return Period(first_ns / 1e9, last_ns / 1e9 + _AFTER_CROWD_S)
+    return Period(first_ns / 1e9, last_ns / 1e9 + _AFTERWARDS_S)

@@ -26,6 +26,9 @@ def estimate(
         load.whole.add(at_s, at_s, is_of_crowd=True)
     for demand in (load.whole, load.by_resource["a"], load.arrivals):
         demand.sort()
+    if not of_a:
+        del load.by_resource["a"]
+    load.recorded_s = list(load.whole.due_s)
     return headroom(BusyTimes(ends_s, seconds, left_s), load, ["a", "b"], [Period(*fault) for fault in faults], scale)
 
 
