@@ -104,6 +104,12 @@ def others_waiting(point: Point, events: Sequence[Event], now_ms: int) -> Others
     return None
 
 
+def is_promised(point: Point, wanted: Window, now_ms: int) -> bool:
+    """Whether a relocated reservation is on its way to the point, and will take some of a window that is still free."""
+    waiting = _with_free_time(point, now_ms)
+    return any(entry.replaces is not None and window.overlaps(wanted) for entry, window in waiting)
+
+
 def _with_free_time(point: Point, now_ms: int) -> Iterator[tuple[WaitingEntry, Window]]:
     """Yield the entries whose window is free at the point, oldest first.
 

@@ -131,6 +131,22 @@ async def test_an_operator_relocates_only_to_a_free_point_of_the_node(yard):
 
 
 @in_yard
+async def test_of_two_relocations_to_one_point_one_is_refused_and_both_drivers_keep_a_reservation(yard):
+    held = {POINT: await yard.reserve("ana", POINT), SECOND: await yard.reserve("bia", SECOND)}
+    moves = (yard.send(point, Relocate(reservation["id"], ELSEWHERE)) for point, reservation in held.items())
+    first, second = await asyncio.gather(*moves)
+    assert (first["reason"], second["problem"]) == ("relocated", "cannot-relocate")
+    assert (points_of(yard, "ana"), points_of(yard, "bia")) == ([ELSEWHERE], [SECOND])
+
+
+@in_yard
+async def test_a_relocation_to_another_nodes_point_is_refused_with_that_cause(yard):
+    hers = await yard.reserve("ana", POINT)
+    refusal = await yard.send(POINT, Relocate(hers["id"], "other.p1"))
+    assert (refusal["problem"], "another node's point" in refusal["detail"]) == ("cannot-relocate", True)
+
+
+@in_yard
 async def test_an_operator_relocates_to_a_point_outside_the_site(yard):
     hers = await yard.reserve("ana", POINT)
     assert (await yard.send(POINT, Relocate(hers["id"], ELSEWHERE)))["reason"] == "relocated"
