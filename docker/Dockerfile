@@ -52,7 +52,7 @@ HEALTHCHECK --interval=5s --timeout=10s --start-period=60s --retries=5 CMD ["pyt
 ENTRYPOINT ["recarga"]
 CMD ["node"]
 # last, so that all layers above come from the cache when only the commit differs
-ARG VERSION=0.16.0
+ARG VERSION=0.17.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="recarga" \
       org.opencontainers.image.description="A network of EV-charging servers: node, web client, terminal client" \

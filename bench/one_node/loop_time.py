@@ -14,7 +14,7 @@ from bench.node import node
 from bench.release import unpack
 from bench.result import Options, Result, Row
 
-RELEASE = "f3756147"
+RELEASE = "92358b84"
 CONNECTIONS = (32, 256)
 
 
