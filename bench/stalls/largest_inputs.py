@@ -16,7 +16,6 @@ from nodes.cluster.gossip.messages import encode_event
 from nodes.cluster.gossip.topics import Kind, node_topic
 from nodes.config import Limits
 from nodes.domain.tariffs.pricing.tariff_input import ELEMENTS_MAX
-from nodes.features.drivers.spellings import SPELLINGS_MAX
 
 _HOUR_MS = 3_600_000
 _MONTH_S = 30 * 86_400
@@ -370,8 +369,6 @@ def _drivers(client: Client) -> None:
     client.ask("blockDriver", "POST", "/v1/blocks", {"driver_id": "eva", "blocked": True})
     said = [{"subject": f"driver:{number:032x}", "is_blocked": True, "at_ms": 1} for number in range(20)]
     client.ask("takeNotices", "POST", "/v1/driver-notices", {"items": list(map(json.dumps, said))})
-    digests = [f"{number:032x}" for number in range(SPELLINGS_MAX)]
-    client.ask("takeSpellings", "PUT", "/v1/driver-spellings", {"node": "server2", "digests": digests})
     client.ask("listNotices", "GET", "/v1/driver-notices?for=server2")
     client.ask("exportDriverPage", "GET", "/v1/driver-data/pages?driver_id=ana&cursor=reservation")
     client.ask("exportDriver", "GET", "/v1/driver-data?driver_id=ana")

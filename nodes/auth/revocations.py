@@ -10,6 +10,7 @@ from typing import Any
 
 from nodes.errors import ConfigError
 from nodes.requests.principal import SIGNED_IN, Role
+from nodes.util.names import normal
 
 REVOKED_MEMBER = "recarga_revoked"
 REVOKED_MAX = 10_000
@@ -48,7 +49,8 @@ class Revoked:
             if revocation.jti is not None:
                 self._jtis.add(revocation.jti)
             elif revocation.sub is not None:
-                self._subs.setdefault(revocation.sub, []).append(revocation)
+                for sub in {revocation.sub, normal(revocation.sub)}:  # ``recarga token`` normalises a driver's name
+                    self._subs.setdefault(sub, []).append(revocation)
 
     def covers(self, jti: object, role: Role, sub: str, issued_s: float) -> bool:
         """Whether a token is revoked."""

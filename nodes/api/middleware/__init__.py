@@ -20,15 +20,14 @@ A request passes these layers, the outermost first. A layer in brackets exists o
 
 9. ``CountedResponses`` counts responses for ``/metrics``, including the errors of all inner layers.
 10. ``UnexpectedErrors`` answers 500 with a problem.
-11. ``StoredSpellings`` tells the checks of tokens and fields which drivers' names to keep as they are.
-12. ``ReadRequests`` answers HEAD like GET, and compresses large responses.
-13. ``RightPeerOnly`` refuses a peer's request that is meant for another node or cluster.
-14. ``JournalDeadline`` ends a caller's wait when the database is locked or stalls.
-15. ``Mount`` passes OCPI's requests to their own application, because outside parties have tokens of their own.
-16. [``AuthMiddleware``] checks the token, the caller's rate and the permission.
-17. ``CsrfProtection`` refuses requests that another site's page has caused.
-18. ``BodyLimit`` refuses a large body before the body is read.
-19. ``FairShare`` lets expensive requests take turns, caller by caller.
+11. ``ReadRequests`` answers HEAD like GET, and compresses large responses.
+12. ``RightPeerOnly`` refuses a peer's request that is meant for another node or cluster.
+13. ``JournalDeadline`` ends a caller's wait when the database is locked or stalls.
+14. ``Mount`` passes OCPI's requests to their own application, because outside parties have tokens of their own.
+15. [``AuthMiddleware``] checks the token, the caller's rate and the permission.
+16. ``CsrfProtection`` refuses requests that another site's page has caused.
+17. ``BodyLimit`` refuses a large body before the body is read.
+18. ``FairShare`` lets expensive requests take turns, caller by caller.
 20. ``DirectCalls`` calls simple endpoints itself, because FastAPI's routing takes longer than a reservation.
 21. ``IgnoredParameters`` names unknown query parameters. Only requests that FastAPI routes come this far.
 

@@ -33,6 +33,7 @@ from nodes.clients.output import LANGUAGES, Localizer, json_line, language_of_us
 from nodes.clients.times import now_ms
 from nodes.util.durations import seconds_of
 from nodes.util.files import read_secret
+from nodes.util.names import driver_name
 from nodes.util.redaction import redacted
 
 if TYPE_CHECKING:
@@ -198,7 +199,7 @@ def settings_from(options: dict[str, Any]) -> Settings:
     return Settings(
         shared["node"] or [],
         shared["token_file"],
-        shared["driver"] and shared["driver"].strip(),
+        shared["driver"] and driver_name(shared["driver"]),
         shared["deadline"],
         shared["language"],
         shared["json"],

@@ -13,12 +13,13 @@ from rich.text import Text
 
 from nodes.clients.commands.command import CommandContext, ExitCode, Yes, add_command, is_asked
 from nodes.clients.commands.driver_import import import_drivers
-from nodes.clients.commands.driver_names import New, check_name, find_drivers
+from nodes.clients.commands.driver_names import New, check_name, find_drivers, settled_name
 from nodes.clients.commands.station import _group
 from nodes.clients.commands.tables import _table
 from nodes.clients.errors import BadInput, InvalidResponse, Unreachable
 from nodes.clients.output import Localizer, json_line, plain
 from nodes.clients.texts import find_text
+from nodes.util.names import driver_name
 
 if TYPE_CHECKING:
     from nodes.clients.driver_api import Contact, Device, Driver, Erasure
@@ -138,14 +139,15 @@ async def _sign_out(
     await _notify(context, "device_signed_out", "DELETE", f"/v1/devices/{quote(device, safe='')}")
 
 
-async def _block(context: CommandContext, name: _Name, new: New = False) -> None:
+async def _block(context: CommandContext, typed: _Name, new: New = False) -> None:
     """Block a driver at all nodes: cards, devices and tokens. Reservations and a running charge stay."""
-    name, drivers, errors = await check_name(context, name, is_new=new)
+    name, drivers, errors = await check_name(context, typed, is_new=new)
     if not drivers and not errors and not new:
         context.warn(context.localizer("driver_unknown", name=plain(name)))
     if others := [driver.id for driver in drivers if driver.id != name and not driver.blocked]:
         context.warn(context.localizer("similar_unblocked", names=", ".join(f'"{plain(other)}"' for other in others)))
-    await _notify(context, "driver_blocked", "POST", "/v1/blocks", {"driver_id": name, "blocked": True})
+    spelling = typed if errors else name  # a missing node may have the typed spelling, whose block covers both
+    await _notify(context, "driver_blocked", "POST", "/v1/blocks", {"driver_id": spelling, "blocked": True})
 
 
 async def _unblock(context: CommandContext, name: _Name) -> None:
@@ -164,7 +166,8 @@ async def _export(
     import aiohttp
 
     client = context.network.client
-    query = urlencode({"driver_id": name or await context.driver()})
+    driver_id = await settled_name(context, name) if name else await context.driver()
+    query = urlencode({"driver_id": driver_id})
     await client.ask("GET", "/healthz")  # finds a node that is up
     try:
         async with await client.stream(
@@ -199,7 +202,7 @@ def _readable_json(document: Any, indent: int | None) -> str:
 
 async def _erase(
     context: CommandContext,
-    name: _Name,
+    typed: _Name,
     yes: Yes = False,
     new: New = False,
 ) -> None:
@@ -209,7 +212,9 @@ async def _erase(
     """
     from nodes.clients.driver_api import Erasure
 
-    name, drivers, errors = await check_name(context, name, is_new=new)
+    name, drivers, errors = await check_name(context, typed, is_new=new)
+    if name != typed:  # a missing node may have another driver with the typed spelling
+        context.fail_if_missing(errors)
     if not drivers and not errors and not new:
         context.warn(context.localizer("driver_unknown", name=plain(name)))
     if not yes:
@@ -225,7 +230,10 @@ async def _erasure(context: CommandContext, name: _Name) -> None:
     """Show which nodes have erased a driver, and why the other nodes are still waiting."""
     from nodes.clients.driver_api import Erasure
 
-    _print_erasure(context, await context.network.get(Erasure, "/v1/erasures", driver_id=name))
+    erasure = await context.network.get(Erasure, "/v1/erasures", driver_id=name)  # no node lists an erased spelling
+    if name != driver_name(name) and all(node.state == "not-asked" for node in erasure.nodes):
+        erasure = await context.network.get(Erasure, "/v1/erasures", driver_id=driver_name(name))
+    _print_erasure(context, erasure)
 
 
 def _print_erasure(context: CommandContext, erasure: Erasure, *, has_begun_now: bool = False) -> None:

@@ -8,7 +8,7 @@ import typer
 from nodes.clients.commands.command import CommandContext
 from nodes.clients.errors import BadInput, ClientError, MissingNode
 from nodes.clients.output import plain
-from nodes.util.names import folded, normal
+from nodes.util.names import driver_name, folded
 
 if TYPE_CHECKING:
     from nodes.clients.driver_api import Driver
@@ -40,9 +40,16 @@ async def check_names(context: CommandContext, typed: Sequence[str], *, is_new: 
     return [_chosen(name, spellings.get(folded(name), []), is_new=is_new) for name in typed]
 
 
+async def settled_name(context: CommandContext, typed: str) -> str:
+    """Return the name to use, whatever similar names exist. The nodes are asked only about a name that isn't normal."""
+    if typed == driver_name(typed):
+        return typed
+    name, _, _ = await check_name(context, typed, is_new=True)
+    return name
+
+
 def _chosen(typed: str, similar: Sequence[str], *, is_new: bool) -> str:
-    """Return the normal name, unless a stored driver has exactly the typed spelling."""
-    name = typed if typed in similar else normal(typed)
+    name = driver_name(typed, similar)
     if similar and not is_new and name not in similar:
         raise BadInput("bad.similar_name", typed=plain(name), known=plain(", ".join(similar)))
     return name

@@ -11,7 +11,7 @@ from rich.table import Table
 from rich.text import Text
 
 from nodes.clients.commands.command import CommandContext, add_command
-from nodes.clients.commands.driver_names import New, check_names
+from nodes.clients.commands.driver_names import New, check_names, settled_name
 from nodes.clients.commands.network import check_point_id
 from nodes.clients.commands.site import read
 from nodes.clients.commands.station import _group
@@ -255,6 +255,7 @@ async def _add_group(context: CommandContext, group: _Group, drivers: _Drivers, 
 
 async def _remove_group(context: CommandContext, group: _Group, drivers: _Drivers) -> None:
     """Take drivers out of a group."""
+    drivers = [await settled_name(context, driver) for driver in drivers]
     _print_group(
         context, [await _api(context, group).group("DELETE", group, "drivers", driver) for driver in drivers][-1]
     )

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 
 from nodes.features.driver_files.table import NAME_CHARS_MAX, DriverRow, DriverTable
 from nodes.util.documents.tables import simplified
-from nodes.util.names import normal
+from nodes.util.names import driver_name
 
 
 class KnownDrivers:
@@ -61,7 +61,7 @@ def plan_import(table: DriverTable, known: KnownDrivers, *, allows_similar_names
     people: dict[tuple[str, str], list[DriverRow]] = defaultdict(list)
     numbers_by_name: dict[str, set[str]] = defaultdict(set)
     for typed in table.rows:
-        row = typed if typed.name in known.names else replace(typed, name=normal(typed.name))  # as a node reads it
+        row = replace(typed, name=driver_name(typed.name, known.names))
         if row.staff_number:
             people[_number_key(row.staff_number), ""].append(row)
             numbers_by_name[simplified(row.name)].add(_number_key(row.staff_number))

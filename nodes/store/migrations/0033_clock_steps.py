@@ -17,7 +17,7 @@ _EMPTY_CONTACT = """
 def upgrade(op: Operations) -> None:
     """Add an empty table, and an empty contact for each name that isn't normal.
 
-    Requests keep such a name. A start finds the name among the contacts, and so needn't read the history.
+    The contact makes such a name known without a search of the history.
     """
     connection = op.get_bind()
     for name in connection.scalars(text(_NAMES)).all():

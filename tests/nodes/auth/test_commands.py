@@ -258,3 +258,13 @@ def test_beside_another_company_a_token_is_for_all_nodes_only_by_choice(tmp_path
     assert (refused.exit_code, refused.stdout, "--node" in refused.stderr) == (2, "", True)
     assert CliRunner().invoke(app, [*signing, "--node", "vale"]).exit_code == 0
     assert CliRunner().invoke(app, [*signing, "--all-nodes"]).exit_code == 0
+
+
+def test_a_drivers_token_has_the_normal_name_and_is_revoked_by_the_typed_name(tmp_path: Path) -> None:
+    path = tmp_path / "keys.json"
+    typed = " Jose\N{COMBINING ACUTE ACCENT} "
+    run_command("keys", "new", path)
+    claims = unverified_claims(run_command("token", "--keys", path, "--role", "driver", "--sub", typed).stdout.strip())
+    assert claims["sub"] == "José"
+    assert run_command("keys", "revoke", path, "--sub", typed).code == 0
+    assert read_keys(path.read_bytes(), "keys").revoked.covers(None, Role.DRIVER, "José", claims["iat"])

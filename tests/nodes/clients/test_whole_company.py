@@ -172,3 +172,12 @@ def test_another_spelling_makes_no_second_driver_unless_it_is_meant(company):
     assert "04D3: Zoé," in company.run("card", "set", "04D3", "--driver=Zoé ").output
     assert company.run("card", "set", "04D2", "--driver=ZOE", "--new").exit_code == 0
     assert '"ZOE"' in company.run("driver", "block", " Zoé").output
+
+
+def test_nobody_is_erased_in_place_of_a_spelling_that_a_missing_node_may_have(company):
+    assert company.run("card", "set", "04E1", "--driver=Noe\N{COMBINING ACUTE ACCENT}").exit_code == 0
+    with company.without_victim("shut down"):
+        assert company.run("driver", "erase", "Noé ", "--yes").exit_code == 6
+    assert json.loads(company.run("driver", "export", "Noé ").stdout)["nodes"]["hill"]["card"][0]["id"] == "04E1"
+    assert company.run("driver", "erase", "Noé ", "--yes").exit_code == 0
+    assert "not-asked" not in company.run("driver", "erasure", "Noé ", "--json").stdout

@@ -20,7 +20,6 @@ from sqlalchemy import BigInteger, Column, make_url
 
 from nodes.domain.mail import Contact
 from nodes.errors import StoreError
-from nodes.features.drivers import queries as drivers
 from nodes.features.mail import queries as mail
 from nodes.node import LOADERS
 from nodes.store import database, migrations, schema_version
@@ -211,7 +210,6 @@ async def test_a_name_that_is_not_normal_is_known_although_only_a_bill_has_it(pl
     store = SqlStore(place, "server1", answer_retention_s=86_400)
     loaded = store.open(NOW, LOADERS).loaded
     await store.close()
-    assert loaded[drivers.load].stored_spellings == {"Otto Lenz "}
     (contact,) = (contact for contact in loaded[mail.load].contacts if contact.id == "Otto Lenz ")
     assert contact == Contact(id=contact.id, created_ms=contact.created_ms)
 

@@ -32,7 +32,6 @@ from nodes.requests.actions import (
 )
 from nodes.requests.request import Request
 from nodes.responses.response import Response
-from nodes.util.names import normal
 
 POINTS = st.sampled_from(["server1.a", "server1.centro-01", "server1." + "x" * 64])
 SERIALS = st.tuples(st.integers(0, 10**10 - 1), st.integers(0, 10**15 - 1))
@@ -45,7 +44,7 @@ def texts(least: int, most: int) -> st.SearchStrategy[str]:
     return mixed.filter(lambda text: text.isprintable() and least <= len(text) <= most)
 
 
-DRIVERS = texts(1, 100).filter(lambda name: name == normal(name))  # the first node has normalised the name
+DRIVERS = texts(1, 100)
 MS = st.integers(0, MS_MAX)
 WH = st.integers(0, ENERGY_WH_MAX)
 KEYS = st.text(st.characters(min_codepoint=32, max_codepoint=126), min_size=1, max_size=128)

@@ -2,6 +2,7 @@
 
 import { get, missingNodes } from "../../core/api.js";
 import { t } from "../../core/i18n.js";
+import { normalName } from "../../core/identity.js";
 import { explain, silenceText } from "../../core/problems.js";
 import { choose, closingButton, confirm } from "../../core/ui/dialog.js";
 
@@ -13,7 +14,7 @@ import { choose, closingButton, confirm } from "../../core/ui/dialog.js";
 export async function settledName(typed, { asksIfKnown = false, asksIfNew = false } = {}) {
   const page = await get("/v1/drivers", { like: typed, limit: 5 });
   const known = page.items.map(({ id }) => id);
-  const name = known.includes(typed) ? typed : typed.normalize(); // as the node will read it
+  const name = known.includes(typed) ? typed : normalName(typed);
   if (asksIfKnown && known.includes(name))
     return (await confirm(t("drivers.known", { name }), t("drivers.known_yes"))) ? name : null;
   if (known.includes(name)) return name;
