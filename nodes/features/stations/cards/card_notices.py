@@ -63,14 +63,13 @@ class CardNotices:
         return latest is not None or card.status is not CardStatus.ACCEPTED or is_reduced
 
     def to_save(self, card: Card, *, if_new: bool) -> Card:
-        """Return the card to save for a request. A card that is only added gets its latest notice's block or expiry."""
+        """Return the card to save for a request. A card that is only added gets its holder's latest block or expiry."""
         if not if_new or card.id_tag in self._registry.cards or card.status is not CardStatus.ACCEPTED:
             return card
         latest = self._blocks.latest(card_subject(card.id_tag))
         if latest is None or latest.card is None:  # a deleted card is registered anew
             return card
-        is_same_driver = latest.card.driver == state_of(card).driver
-        return _as_announced(card, latest.card) if latest.is_blocked or is_same_driver else card
+        return _as_announced(card, latest.card) if _is_about_holder(latest.card, card) else card
 
     def is_announced(self, card: Card) -> bool:
         """Whether a notice has brought this very change ahead of the client, which writes to all nodes at once."""
@@ -97,11 +96,13 @@ class CardNotices:
     def _affected_copy(self, notice: DriverNotice) -> Card | None:
         """Return this node's copy of a notice's card, unless a client has written the copy after the notice.
 
-        A block also applies to a later copy. Had that copy's writer seen the block, a later notice would exist.
+        A block also applies to the same holder's later copy. Had that copy's writer seen the block, a later notice would exist.
         """
-        copy = self._registry.cards.get(self._id_tags.get(notice.subject, ""))
-        is_block = notice.card is not None and notice.card.status is CardStatus.BLOCKED
-        return copy if copy is not None and (is_block or copy.created_ms <= notice.at_ms) else None
+        if (copy := self._registry.cards.get(self._id_tags.get(notice.subject, ""))) is None:
+            return None
+        state = notice.card
+        blocks_holder = state is not None and state.status is CardStatus.BLOCKED and _is_about_holder(state, copy)
+        return copy if blocks_holder or copy.created_ms <= notice.at_ms else None
 
     @cached_property
     def _id_tags(self) -> dict[str, str]:
@@ -114,6 +115,11 @@ class CardNotices:
             self._id_tags[card_subject(card.id_tag)] = card.id_tag
         elif former is not None:
             del self._id_tags[card_subject(former.id_tag)]
+
+
+def _is_about_holder(state: CardState, card: Card) -> bool:
+    """Whether a notice is about the driver who has ``card``. A block stays with the driver who had the card at that time."""
+    return state.driver == state_of(card).driver
 
 
 def _takes_away(former: Card, card: Card) -> bool:

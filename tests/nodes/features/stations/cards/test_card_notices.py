@@ -133,18 +133,19 @@ async def test_a_card_that_is_only_added_gets_what_another_node_has_taken_from_i
         assert (await copy_at(net, "server2"))["status"] == "ACCEPTED"
 
 
-async def test_a_late_block_reaches_a_card_that_was_only_added_meanwhile(tmp_path):
+@pytest.mark.parametrize(("driver_id", "status"), [("ines", "BLOCKED"), ("rui", "ACCEPTED")])
+async def test_a_late_block_reaches_a_card_that_was_added_meanwhile_for_the_same_holder(tmp_path, driver_id, status):
     async with companies(tmp_path) as net:
         await net.stop("server2")
         await put(net, **BLOCKED)
         await net.stop("server1")
         await net.start("server2")
-        await put(net, "server2", "?if_new=true")
+        await put(net, "server2", "?if_new=true", driver_id=driver_id)
         await net.stop("server2")
         await net.start("server2")
         await net.start("server1")
         await until(lambda: net.nodes["server2"].drivers.latest(card_subject(TAG)) is not None)
-        assert (await copy_at(net, "server2"))["status"] == "BLOCKED"
+        assert (await copy_at(net, "server2"))["status"] == status
 
 
 async def test_a_deleted_card_can_be_added_again(tmp_path):
@@ -169,3 +170,12 @@ async def test_a_card_that_is_added_as_blocked_stays_blocked(tmp_path):
         await put(net)
         await put(net, "server2", "?if_new=true", **BLOCKED)
         assert (await copy_at(net, "server2"))["status"] == "BLOCKED"
+
+
+async def test_the_blocked_card_of_an_erased_driver_works_for_the_next_driver(tmp_path):
+    async with companies(tmp_path) as net:
+        await put(net, **BLOCKED)
+        await net.operator().send("POST", "/v1/erasures", {"driver_id": "ines"})
+        await until(lambda: TAG not in net.nodes["server1"].stations.registry.cards)
+        await put(net, query="?if_new=true", driver_id="rui")
+        assert (await copy_at(net, "server1"))["status"] == "ACCEPTED"
