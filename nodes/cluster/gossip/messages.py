@@ -273,6 +273,8 @@ class Event[D: BaseModel](Strict):
     """The point's sequence number, which together with ``epoch`` is the point's version."""
     pointshash: Annotated[str, Field(max_length=64)] | None = None
     """In a point's state: the hash over the versions that the owner has published, up to and including this state."""
+    cluster: Annotated[str, Field(max_length=200)] | None = None
+    """In the public feed, whose topics name no cluster: the sender's cluster. Nodes of 0.16.0 name none."""
     data: D
 
 
@@ -364,6 +366,8 @@ def read_message(topic_text: str, cluster: str, payload: bytes) -> tuple[Topic, 
         event = read_strictly(_MODELS[topic.kind], payload)
     except ValueError:
         return "malformed"
+    if event.cluster not in (None, cluster):
+        return "other-cluster"
     return (topic, event) if _is_consistent(topic, event) else "forged"
 
 

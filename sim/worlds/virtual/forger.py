@@ -109,4 +109,5 @@ class Forger:
             pointseq=rng.randrange(_VERSIONS_AHEAD),
             now_ms=rng.randrange(2**41),
             data=data,
+            cluster=self._cluster,
         )

@@ -62,7 +62,7 @@ def publish_status(broker: WebSocketBroker, server: Process, levels: str = POINT
 def test_the_broker_updates_statuses_while_the_server_is_down(
     tmp_path: Path, broker: WebSocketBroker, user: BrowserUser
 ) -> None:
-    """Invalid messages, and those in another node's name, change nothing."""
+    """Invalid messages, those in another node's name, and those of another network change nothing."""
     first = node(tmp_path, "server1", {"farol": "Um"}, "--broker", broker.url, "--web-broker", broker.web_url)
     second = node(tmp_path, "server2", {"farol": "Dois"}, "--broker", broker.url)
     try:
@@ -74,6 +74,7 @@ def test_the_broker_updates_statuses_while_the_server_is_down(
         assert "The points' statuses are still up to date." in page.inner_text(".lost")
         assert page.evaluate("getComputedStyle(document.querySelector('.list')).filter") == "none"
         publish_status(broker, second, node="server1")
+        publish_status(broker, second, cluster="other")
         publish_status(broker, second, subject="server2.other")
         publish_status(broker, second, pointseq="many")
         publish_status(broker, second, data=None)

@@ -42,6 +42,7 @@ class WhoAnswer(ResponseModel):
     expires_ms: Millis | None
     reports_energy: bool = Field(True, description="whether the caller may report meter readings of sessions")
     nodes: list[str] | None = Field(None, description="the nodes that the token is limited to; null: all nodes")
+    cluster: str = Field(description="the network's name, which the messages of the public feed carry too")
 
 
 def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
@@ -55,14 +56,15 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
         The status is 401 without a valid token. If the node requires no token, `authentication` is false instead.
         """
         identity = identity_of(http)
+        cluster = handler.node.config.cluster
         if identity is None:
-            return _who_response(None, reports_energy=True)
+            return _who_response(None, cluster, reports_energy=True)
         if identity.principal.role is Role.GUEST:
             raise identity.flaw or Unauthenticated("not signed in")
         role = identity.principal.role
         metering = handler.node.config.metering
         is_left_out = role is Role.DRIVER and metering is Metering.CHARGERS
-        return _who_response(identity.principal, reports_energy=role in AT_CHARGER and not is_left_out)
+        return _who_response(identity.principal, cluster, reports_energy=role in AT_CHARGER and not is_left_out)
 
     @api.post(
         "",
@@ -123,7 +125,7 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
     return api.router
 
 
-def _who_response(principal: Principal | None, *, reports_energy: bool) -> HttpResponse:
+def _who_response(principal: Principal | None, cluster: str, *, reports_energy: bool) -> HttpResponse:
     body = {
         "authentication": principal is not None,
         "role": None if principal is None else principal.role,
@@ -131,6 +133,7 @@ def _who_response(principal: Principal | None, *, reports_energy: bool) -> HttpR
         "expires_ms": None if principal is None else principal.expires_ms,
         "reports_energy": reports_energy,
         "nodes": None if principal is None or principal.nodes is None else sorted(principal.nodes),
+        "cluster": cluster,
     }
     return HttpResponse(orjson.dumps(body), media_type="application/json", headers={"Cache-Control": "no-store"})
 

@@ -331,3 +331,21 @@ def test_the_hash_of_an_empty_feed_to_a_former_process_does_not_complete_the_vie
     seen.compare_sample(seen.nodes["server2"], 17)
     seen.note_digest("server2", (1, 5), PointsHash().text, NOW)
     assert seen.lacking([1]) == ["server2"]
+
+
+def test_a_point_of_another_cluster_is_dropped_even_with_this_nodes_id() -> None:
+    seen = view()
+    for point_id in ("server2.a", "server1.a"):
+        message = availability(point_id, epoch=9)
+        foreign = message.payload.replace(b'"cluster":"recarga"', b'"cluster":"other"')
+        assert hear(seen, Message(message.topic, foreign)) == "other-cluster"
+    assert (seen.nodes, seen.points) == ({}, {})
+
+
+def test_a_point_without_a_cluster_counts_only_if_its_node_is_known() -> None:
+    seen = view()
+    message = availability()
+    unnamed = Message(message.topic, message.payload.replace(b'"cluster":"recarga",', b""))
+    assert hear(seen, unnamed) == "other-cluster"
+    hear(seen, birth())
+    assert hear(seen, unnamed) == "news"

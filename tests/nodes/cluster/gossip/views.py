@@ -46,7 +46,15 @@ def event(
 ) -> Message:
     node = node or subject.partition(".")[0]
     payload = encode_event(
-        type_="t", node=node, subject=subject, epoch=epoch, ver=ver, pointseq=seq, now_ms=NOW, data=data
+        type_="t",
+        node=node,
+        subject=subject,
+        epoch=epoch,
+        ver=ver,
+        pointseq=seq,
+        now_ms=NOW,
+        data=data,
+        cluster="recarga",
     )
     return Message(topic, payload)
 

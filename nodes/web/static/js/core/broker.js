@@ -20,8 +20,11 @@ const validUntilMs = new Map(); // by node: after that, its points' states are u
 const messages = emitter();
 const changed = emitter();
 
-/** `isLive`: whether the subscription is active. `sinceMs`: when the present subscription began. */
-export const broker = { isLive: false, sinceMs: 0 };
+/**
+ * `isLive`: whether the subscription is active. `sinceMs`: when the present subscription began. `cluster`: the name of
+ * the page's network; null: no node has told the name yet.
+ */
+export const broker = { isLive: false, sinceMs: 0, cluster: null };
 
 /**
  * Call `listener` with `{point, isRetained}` for every message. `isRetained`: the message is older than the
@@ -81,9 +84,13 @@ export function isConfirmed(point, listedMs) {
   return isAlive && hasMissedNothing;
 }
 
+/** Whether a message is from another network on the same broker. Nodes of 0.16.0 name no cluster. */
+const isOfOtherNetwork = (cluster) => cluster !== undefined && broker.cluster !== null && cluster !== broker.cluster;
+
 function readValidity(topic, payload) {
   try {
-    const { node, data } = JSON.parse(payload.toString());
+    const { node, cluster, data } = JSON.parse(payload.toString());
+    if (isOfOtherNetwork(cluster)) return;
     if (topic === `pontos/${node}/validade` && Number.isFinite(data.valid_until_ms))
       validUntilMs.set(node, data.valid_until_ms);
   } catch {
@@ -98,11 +105,12 @@ function readValidity(topic, payload) {
 function read(topic, payload) {
   const id = topic.split("/").slice(1, -1).join(".");
   try {
-    const { type, node, subject, epoch, pointseq, data } = JSON.parse(payload.toString());
+    const { type, node, cluster, subject, epoch, pointseq, data } = JSON.parse(payload.toString());
     const isOwn = subject === id && data.id === id && id.startsWith(`${node}.`);
     if (
       type !== "recarga.point.availability" ||
       !isOwn ||
+      isOfOtherNetwork(cluster) ||
       !isPoint(data) ||
       !Number.isSafeInteger(epoch) ||
       !Number.isSafeInteger(pointseq)
