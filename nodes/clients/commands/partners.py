@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 import typer
 
-from nodes.clients.commands.command import CommandContext, add_command
+from nodes.clients.commands.command import CommandContext, ExitCode, add_command
 from nodes.clients.commands.station import _group
 from nodes.clients.errors import BadInput, ClientError, NotAllowed
 from nodes.clients.output import json_line, plain
@@ -132,20 +132,22 @@ async def _end(context: CommandContext, partner: _Partner, server: _Servers = No
     async def end(node_id: str) -> Partner:
         return await context.network.read(Partner, "DELETE", _path(partner), None, {"node": node_id})
 
-    async def name_if_agreed(node_id: str) -> None:
+    async def may_keep_agreement(node_id: str) -> bool:
         values = {"node": plain(node_id), "partner": plain(partner)}
         try:
             partners = await context.network.items(Partner, "/v1/partners", node=node_id)
         except NotAllowed:
-            return  # the node is another company's
+            return False  # the node is another company's
         except ClientError:
             context.warn(context.localizer("agreement.unread", **values))
-            return
+            return True
         terms = next((known.raw["own"] for known in partners if known.node == partner), None) or {}
-        if terms.get("accept_drivers") or terms.get("send_drivers"):
+        is_agreed = bool(terms.get("accept_drivers") or terms.get("send_drivers"))
+        if is_agreed:
             context.warn(context.localizer("agreement.left_out", **values))
+        return is_agreed
 
-    await _change(context, partner, server, end, name_if_agreed)
+    await _change(context, partner, server, end, may_keep_agreement)
 
 
 async def _connect(
@@ -294,11 +296,12 @@ async def _change(
     partner: str,
     server: str | None,
     change: Callable[[str], Awaitable[Partner]],
-    on_left_out: Callable[[str], Awaitable[None]] | None = None,
+    is_undone_at: Callable[[str], Awaitable[bool]] | None = None,
 ) -> None:
     """Change an agreement at the named node, or else at each of the company's nodes that knows the partner.
 
-    ``on_left_out`` is called for each node that is left out only because its company has another name.
+    ``is_undone_at`` is called for each node that is left out only because its company has another name. The command fails
+    if such a node may still need the change.
     """
     from nodes.clients.company import visit_company
 
@@ -306,10 +309,11 @@ async def _change(
         _print(context, [await change(server)])
         return
     visit = await visit_company(context.network, change, own_only=True, without=partner)
-    if on_left_out is not None:
-        await asyncio.gather(*map(on_left_out, visit.named_otherwise))
+    is_undone = is_undone_at is not None and any(await asyncio.gather(*map(is_undone_at, visit.named_otherwise)))
     _print(context, list(visit.where_known().responses.values()))
     context.end_change(visit)
+    if is_undone:
+        raise typer.Exit(ExitCode.UNREACHABLE)
 
 
 def _print(context: CommandContext, partners: list[Partner]) -> None:

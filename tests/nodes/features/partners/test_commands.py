@@ -105,7 +105,7 @@ async def test_a_node_that_refuses_the_token_is_missing(three):
     assert json.loads(shown)["node"] == A
 
 
-async def test_ending_an_agreement_names_a_node_that_spells_its_company_differently(three):
+async def test_ending_an_agreement_fails_for_a_node_that_spells_its_company_differently(three):
     for node_id, name in ((B, "Lua"), (C, "Lua Ltd")):
         await agree(three, A, node_id)
         assert (await three.operator(at=node_id).send("PUT", "/v1/company", {"name": name})).status == 200
@@ -115,7 +115,7 @@ async def test_ending_an_agreement_names_a_node_that_spells_its_company_differen
 
     while not await knows_both_names():
         await asyncio.sleep(0.1)
-    said = await command(three, B, three.token(Role.OPERATOR, "ana"), f"partner end {A}")
+    said = await command(three, B, three.token(Role.OPERATOR, "ana"), f"partner end {A}", code=6)
     assert f"{C} names another company, and keeps its agreement with {A}" in said
 
 
