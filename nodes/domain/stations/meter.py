@@ -111,7 +111,7 @@ def with_stop(session: Session, at_ms: int, stop_wh: int) -> Session:
     if _has_not_moved(session, stop_wh):
         return _with_reading(session, 0, at_ms, stop_wh, None)
     if stop_wh == 0 and session.meter_peak_wh == _ONE_LEAP:  # nothing shows that the register has moved
-        return _without_leap(session, at_ms)
+        return _without_energy(session, at_ms)
     if _is_plausible_stop(session, at_ms, stop_wh):
         return _with_reading(session, stop_wh - start_wh, at_ms, stop_wh, None)
     if stop_wh < last_wh or stop_wh == start_wh:
@@ -127,20 +127,25 @@ def with_stop(session: Session, at_ms: int, stop_wh: int) -> Session:
     return read
 
 
-def without_stop(session: Session) -> Session:
-    """Return a session that has ended without the register of a stop.
+def within_power(session: Session) -> Session:
+    """Return an ended session whose samples decide the bill, with at most the energy that its point can have delivered.
 
-    The samples decide, unless they are one step from 0 that the point's own power can't have delivered.
+    ``implausible_wh`` shows the rest. After a start at 0, nothing is billed, because the samples may be the total register.
+    A station whose clock has stood still gives no time to judge by.
     """
     last_ms = _last_ms(session)
-    possible_wh = plausible_energy_wh(session.max_power_w, last_ms - session.started_ms + _CLOCK_MS, None)
-    is_total_register = session.meter_peak_wh == _ONE_LEAP and session.energy_wh > possible_wh
-    return _without_leap(session, last_ms) if is_total_register else session
+    duration_ms = last_ms - session.started_ms
+    possible_wh = plausible_energy_wh(session.max_power_w, duration_ms + _CLOCK_MS, None)
+    if session.energy_wh <= possible_wh or duration_ms < _CLOCK_MS:
+        return session
+    if session.meter_start_wh == 0:
+        return _without_energy(session, last_ms)
+    return replace(with_energy(session, possible_wh), implausible_wh=session.reading_wh - possible_wh)
 
 
-def _without_leap(session: Session, at_ms: int) -> Session:
-    """Return the session without energy, and with its only step from 0 as implausible."""
-    return replace(_with_reading(session, 0, at_ms, 0, None), implausible_wh=session.meter_stop_wh)
+def _without_energy(session: Session, at_ms: int) -> Session:
+    """Return the session at its start of 0, with what its samples have counted as implausible."""
+    return replace(_with_reading(session, 0, at_ms, 0, None), implausible_wh=session.energy_wh)
 
 
 def with_energy(session: Session, energy_wh: int) -> Session:

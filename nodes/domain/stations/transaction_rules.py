@@ -23,7 +23,7 @@ from nodes.domain.events import (
 from nodes.domain.point import Point
 from nodes.domain.refusals import Refusal, UnknownSession
 from nodes.domain.session import Session
-from nodes.domain.stations.meter import with_energy, with_register, with_stop, without_stop
+from nodes.domain.stations.meter import with_energy, with_register, with_stop, within_power
 from nodes.domain.tariffs.rules import Offer, offer
 
 NOT_RESERVED = "not-reserved"
@@ -155,11 +155,14 @@ def _with_readings(session: Session, command: ReportTransaction, now_ms: int) ->
     for at_ms, register_wh in _new_readings(session, command.readings):
         if register_wh != command.stop_wh:
             session = with_register(session, min(at_ms, now_ms), register_wh)
-    if command.ended_ms is None:
+    if command.ended_ms is None and session.is_open:
         return session
-    if command.stop_wh is None:
-        return without_stop(session)
+    if command.ended_ms is None or command.stop_wh is None:
+        return within_power(session)
     closed = with_stop(session, min(command.ended_ms, now_ms), command.stop_wh)
+    is_stop_minus_start = closed.energy_wh == command.stop_wh - (closed.meter_start_wh or 0)
+    if not is_stop_minus_start:
+        closed = within_power(closed)
     # It may have ended here later than at the station. No sample from between may follow the stop.
     return replace(closed, metered_ms=max(closed.metered_ms or 0, session.ended_ms or 0))
 

@@ -76,7 +76,13 @@ class BillDoubts:
             self._monitor.add_doubt(AlertKind.DOUBTFUL_BILL, bill.session_id or bill.id, details)
 
     def _check_meter(self, session: Session, tariff: Tariff | None) -> None:
-        """Name a bill without any reading, unless energy is free. At a station, no transaction means that no car came."""
+        """Name a bill without any reading, unless energy is free, and a bill without a stop whose samples are implausible.
+
+        At a station, no transaction means that no car came.
+        """
+        if session.station_id is not None and session.stop_reason in (None, "Other") and session.implausible_wh:
+            text = f"session {session.id} is billed {session.energy_wh} Wh, but its last reading is implausible"
+            self._doubt(session, text)
         has_station = session.station_id is not None or session.point_id in self._registry.connectors
         has_price = tariff is not None or session.price_per_kwh_minor > 0
         if session.metered_ms is None and has_price and not has_station:

@@ -17,11 +17,12 @@ from nodes.domain.billing import rules
 from nodes.domain.billing.bill import Bill, BillCause, BillQuery, CorrectedClock, Corrections, DueBill, bill_id
 from nodes.domain.billing.clock_steps import steps_between
 from nodes.domain.billing.usage import may_stay_parked
-from nodes.domain.commands import ReportChargeState
+from nodes.domain.commands import ReportChargeState, ReportTransaction
 from nodes.domain.ids import point_of
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import OF_BAY, ChargeState, Session, SessionStatus
+from nodes.domain.stations.meter import within_power
 from nodes.domain.tariffs.pricing import Tariff
 from nodes.errors import StoreError, StoreUnreadable
 from nodes.features.billing import queries
@@ -279,6 +280,7 @@ class BillIssuer:
         for due in [due_bill for due_bill in self.due.values() if due_bill.due_ms <= now_ms]:
             try:
                 await self._end_parking(due.id)
+                await self._limit_energy(due.id)
                 async with self.lock:
                     await self._settle(due)
                 self._failed_reads = 0
@@ -295,6 +297,15 @@ class BillIssuer:
         if session and session.id == session_id and session.is_parked:
             gone = ReportChargeState(session_id, ChargeState.CLEARED, session.last_of(OF_BAY)[0] + self._wait_ms)
             await ask_until_decided(self._node_actor.handle, self._clock, Request(point.id, gone))
+
+    async def _limit_energy(self, session_id: str) -> None:
+        """Report the end of a session whose station has stayed silent, if that takes impossible energy off the bill."""
+        point = self._point(point_of(session_id))
+        session = point.open_sessions.get(session_id)
+        if session and within_power(session) is not session:
+            assert session.station_id is not None and session.transaction_id is not None
+            over = ReportTransaction(session.station_id, session.transaction_id, ended_ms=session.ended_ms)
+            await ask_until_decided(self._node_actor.handle, self._clock, Request(point.id, over))
 
     async def _settle(self, due: DueBill) -> None:
         """Issue a session's first bill, or a new bill if a late report has changed the amount to pay."""

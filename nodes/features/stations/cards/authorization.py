@@ -208,6 +208,24 @@ class Authorization:
             return _UNKNOWN_DRIVER + ("none" if first.id_tag is None else canonical_tag(first.id_tag)), False
         return card.driver_id, since_ms is None
 
+    def late_starter(self, point: Point, first: PendingTransaction) -> str | None:
+        """Return the driver who called a start off while the station was offline, if a backlog's charge has that start's tag.
+
+        By the station's clock the charge began after the stop, but that clock may be ahead. Returns None if somebody else
+        has started at the point since.
+        """
+        last = point.ended_session
+        if last is None or point.session is not None or not self.may_be_backlog(last.ended_ms or 0):
+            return None
+        since_ms = self._since_called_off_ms(point, first)
+        has_card = since_ms is not None and since_ms >= _SAME_CAR_MS
+        has_app_tag = any(
+            tag.reservation_id == last.reservation_id and self._app_payer(tag, point, first) is None
+            for tag in self._app_tags(first.id_tag)
+            if tag.transaction_id is None and last.station_id is None
+        )
+        return last.driver_id if has_card or has_app_tag else None
+
     async def was_refused(self, driver_id: str, first: PendingTransaction) -> bool:
         """Whether a charge from the station's backlog began while the driver's company refused the card."""
         companies = self._registry.late_payers if self.may_be_backlog(first.began_ms) else []

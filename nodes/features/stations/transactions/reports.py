@@ -361,8 +361,12 @@ class Transactions:
         is_refused = not is_free and (card is None or card.status is not CardStatus.ACCEPTED)
         if is_refused and report.seq_no is not None and not is_over and counted_wh(known) <= STANDBY_WH:
             return card, replace(known, refused_driver=wanted.driver_id)  # another card may follow
+        is_payer_doubtful = is_refused and wanted.driver_id == self._cards.late_starter(point, known)
         response = await self._connectors.command(point.id, wanted)
         if session := transaction_of(point, self._id, known.id):
+            if is_payer_doubtful:
+                text = f"session {session.id} is billed to the driver who started it by app, but is dated after that driver's stop"
+                self._warnings.doubt(text, session.id)
             await self._note_dating(point, session, report)
             await self.station_clock.on_start(session, report)
         if wanted.is_permitted and response.json()["reason"] == NOT_RESERVED:
@@ -421,7 +425,9 @@ class Transactions:
             driver_id = answered or UNKNOWN_DRIVER + canonical_tag(known.id_tag)
             is_theirs = answered is not None
         elif driver_id.startswith(UNKNOWN_DRIVER) and known.refused_driver is None:
-            driver_id = await self._cards.late_payer(point, known) or driver_id
+            driver_id = (
+                self._cards.late_starter(point, known) or await self._cards.late_payer(point, known) or driver_id
+            )
         card = None
         record = None
         if known.id_tag is not None and is_theirs:

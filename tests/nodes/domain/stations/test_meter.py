@@ -1,6 +1,7 @@
 """Start and stop decide a charge's energy where they are plausible; otherwise its samples do."""
 
 import random
+from itertools import accumulate
 
 import pytest
 
@@ -103,6 +104,45 @@ def test_without_a_stop_a_leap_from_0_is_billed_only_if_the_point_can_deliver_it
     accepted(point, ReportTransaction("CP1", "t1", ended_ms=at(minutes + 1)), at(minutes + 1))
     session = session_of(point)
     assert (session.energy_wh, session.implausible_wh) == (billed_wh, implausible_wh)
+
+
+@pytest.mark.parametrize("seed", range(60))
+def test_no_number_of_samples_bills_more_than_the_point_can_deliver(seed):
+    """The stop is missing, or wasn't read. The last sample may come after the end."""
+    rng = random.Random(seed)
+    start_wh = rng.choice([0, 312_000])
+    step_minutes = rng.randint(2, 60)
+    samples = list(
+        accumulate((rng.randint(1, 800 * step_minutes) for _ in range(rng.randint(2, 9))), initial=start_wh)
+    )[1:]
+    minutes = (len(samples) + 1) * step_minutes
+    is_last_late = rng.random() < 0.5
+    point = charged(start_wh, samples[:-1] if is_last_late else samples, None, step_minutes=step_minutes)
+    stop_wh = rng.choice([None, 0])
+    accepted(point, ReportTransaction("CP1", "t1", (), at(minutes), "Local", stop_wh), at(minutes))
+    accepted(point, ReportTransaction("CP1", "t1", ((at(minutes - step_minutes), samples[-1]),)), at(minutes))
+    assert session_of(point).energy_wh <= min(samples[-1] - start_wh, 1.2 * 11_000 * (minutes + 1) / 60)
+
+
+@pytest.mark.parametrize("start_wh", [0, 312_000])
+@pytest.mark.parametrize(
+    ("step_wh", "step_minutes", "has_stop"),
+    [(11_000, 60, False), (12_100, 56, False), (2_000, 0, False), (22_000, 60, True)],
+    ids=["full power", "rating and clock a little wrong", "clock stands still", "half the rating, with a stop"],
+)
+def test_a_real_charge_is_billed_whole(start_wh, step_wh, step_minutes, has_stop):
+    samples = [start_wh + step_wh * step for step in (1, 2, 3)]
+    point = charged(start_wh, samples, None, step_minutes=step_minutes)
+    end_ms = at(3 * step_minutes)
+    accepted(point, ReportTransaction("CP1", "t1", (), end_ms, "Local", samples[-1] if has_stop else None), end_ms)
+    assert (session_of(point).energy_wh, session_of(point).implausible_wh) == (3 * step_wh, None)
+
+
+@pytest.mark.parametrize(("start_wh", "billed_wh"), [(0, 0), (312_000, 26_619)])
+def test_samples_beyond_the_points_power_are_shown_as_implausible(start_wh, billed_wh):
+    point = charged(start_wh, [start_wh + 42_000, start_wh + 44_000], None, step_minutes=60)
+    accepted(point, ReportTransaction("CP1", "t1", ended_ms=at(121)), at(121))
+    assert (session_of(point).energy_wh, session_of(point).implausible_wh) == (billed_wh, 44_000 - billed_wh)
 
 
 @pytest.mark.parametrize("total_wh", [50_000, 312_000])

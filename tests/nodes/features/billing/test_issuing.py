@@ -224,3 +224,18 @@ def test_a_session_that_cannot_be_billed_is_counted_until_the_next_start_bills_i
         assert b"recarga_bills_failed 0.0" in place.node.metrics.text()
 
     play(tmp_path, story)
+
+
+def test_a_station_that_stays_silent_is_billed_no_more_than_its_point_can_deliver(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await charging(place, VERSIONS[0])
+        await asyncio.sleep(3_600)
+        await box.meter(45_000)
+        await place.ask(Stop(session_id))
+        box.disconnect()
+        await asyncio.sleep(2 * DAY_S + 60)
+        [(energy_wh,)] = await bills(place, "energy_wh")
+        assert 22_000 < energy_wh < 36_000
+        assert "doubtful_bill" in [alert["kind"] for alert in await place.node.alerts.read()]
+
+    play(tmp_path, story)

@@ -216,3 +216,29 @@ def test_a_start_that_the_station_has_kept_does_not_pay_for_the_next_driver(tmp_
         assert await is_useless(place, box, tag)
 
     play(tmp_path, story)
+
+
+@both_versions
+@pytest.mark.parametrize(("driver_id", "next_driver"), [("bia", None), ("ana", None), ("bia", "rui")])
+def test_a_late_charge_that_is_dated_after_the_stop_is_its_starters_unless_another_has_started(
+    tmp_path, version, driver_id, next_driver
+):
+    """The station's clock is five minutes ahead. Ana has a card, and Bia gets an app tag."""
+
+    async def story(place: VirtualSite) -> None:
+        box = await place.box(version)
+        session = await place.ask(PlugIn(driver_id))
+        tag = box.last_tag()
+        box.disconnect()
+        await sleep(14)
+        await place.ask(Stop(session["id"]))
+        await sleep(60)
+        box.connect()
+        if next_driver:
+            await place.ask(Stop((await place.ask(PlugIn(next_driver)))["id"]))
+        await box.begin(tag, ago_s=74 - 300)
+        await box.end(1_080, ago_s=60 - 300)
+        assert await bill(place, box) == (f"card:{tag}" if next_driver else driver_id, 80)
+        assert "doubtful_bill" in [alert["kind"] for alert in await place.node.alerts.read()]
+
+    play(tmp_path, story)
