@@ -10,6 +10,7 @@ BIN := $(VENV)/bin
 LOCK := requirements.lock
 # The browser's libraries, which hatch_build.py downloads.
 VENDOR := nodes/web/static/vendor
+LIBRARIES := $(addprefix $(VENDOR)/,mqtt/mqtt.esm.js preact/preact.mjs uplot/uPlot.iife.min.js)
 SCENARIO ?= scenarios/match_night.yaml
 # Only the default scenario gets a control run, because another scenario may be one that can have none.
 RUN_ARGS ?= $(if $(filter file,$(origin SCENARIO)),--control)
@@ -97,6 +98,10 @@ $(VENV)/bin/python:
 	rm -rf $(VENV)
 	$(PYTHON) -P -m venv $(VENV)
 	@$(UV) --version >/dev/null 2>&1 || $(PIP_INSTALL) --no-compile --only-binary :all: 'uv>=0.5,<1' || true
+
+$(VENV)/.run $(VENV)/.dev: | $(LIBRARIES)
+$(LIBRARIES): | $(VENV)/bin/python
+	$(BIN)/python -P hatch_build.py
 
 $(VENV)/.run: $(VENV)/bin/python $(INSTALL_INPUTS)
 	$(call install,.)

@@ -1,24 +1,27 @@
 """Build hook that downloads the browser's libraries from the npm registry, in the versions of ``package-lock.json``.
 
 Hatchling runs the hook for wheels, source archives and editable installations. ``python hatch_build.py`` does the same
-without building, and needs only the standard library.
+without building, and needs only the standard library, also of an older Python.
 """
+
+from __future__ import annotations
 
 import base64
 import hashlib
 import io
 import json
 import os
-import shutil
 import ssl
 import sys
 import tarfile
+import time
 from http.client import HTTPException
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any, NamedTuple
 from urllib.error import HTTPError
 from urllib.parse import unquote, urlsplit
-from urllib.request import Request, urlopen
+from urllib.request import HTTPRedirectHandler, HTTPSHandler, Request, build_opener
 
 LIBRARIES = {
     "mqtt": ("dist/mqtt.esm.js", "LICENSE.md"),
@@ -33,9 +36,11 @@ STAMP = "locked.txt"
 
 _DEFAULT_REGISTRY = "https://registry.npmjs.org"
 _TIMEOUT_S = 60
+_PAUSES_S = (1, 4)
+"""The pauses before the repetitions of a request that has failed for a passing reason."""
 _ADVICE = (
-    "Set NPM_CONFIG_REGISTRY to the URL of another npm registry, "
-    "or install Recarga from a wheel or a source archive, which contain the libraries."
+    "Set NPM_CONFIG_REGISTRY to the URL of another npm registry. Or run `python3 hatch_build.py` on a machine that "
+    f"reaches a registry, and bring the folder {VENDOR} from there, or a wheel that was built there."
 )
 
 
@@ -71,7 +76,7 @@ def provide_libraries(root: Path) -> None:
     for name in LIBRARIES:
         package = packages[f"node_modules/{name}"]
         try:
-            _provide(package, root / VENDOR / name)
+            _provide(package, root)
         except RegistryError as error:
             sys.exit(f"Recarga's pages need the npm package {name} {package.version}, but {error}.\n{_ADVICE}")
 
@@ -86,7 +91,8 @@ def locked_packages(root: Path) -> dict[str, Package]:
     }
 
 
-def _provide(package: Package, folder: Path) -> None:
+def _provide(package: Package, root: Path) -> None:
+    folder = root / VENDOR / package.name
     stamp = f"{package.version} {package.integrity}\n".encode()
     targets = {source: folder / Path(source).name for source in LIBRARIES[package.name]}
     is_complete = all(file.is_file() for file in (*targets.values(), folder / STAMP))
@@ -94,12 +100,17 @@ def _provide(package: Package, folder: Path) -> None:
         return
 
     contents = _download(package)
-    if folder.exists():
-        shutil.rmtree(folder)
-    folder.mkdir(parents=True)
-    for source, target in targets.items():
-        target.write_bytes(contents[source])
-    (folder / STAMP).write_bytes(stamp)  # last, so that an interruption leaves a folder that counts as outdated
+    files = {target.name: contents[source] for source, target in targets.items()}
+    files[STAMP] = stamp  # last, so that an interruption leaves a folder that counts as outdated
+    folder.mkdir(parents=True, exist_ok=True)
+    for file in folder.iterdir():
+        if file.name not in files:
+            file.unlink(missing_ok=True)
+    # Each file appears at once, because another build may be reading or writing the folder.
+    with TemporaryDirectory(prefix=".download-", dir=root) as temporary:
+        for name, content in files.items():
+            Path(temporary, name).write_bytes(content)
+            Path(temporary, name).replace(folder / name)
 
 
 def _download(package: Package) -> dict[str, bytes]:
@@ -144,13 +155,43 @@ def _is_http_url(text: str) -> bool:
         return False
 
 
+class _RedirectsWithLogin(HTTPRedirectHandler):
+    """Follows redirects, and repeats the credentials only to the same scheme, host and port."""
+
+    def redirect_request(self, request: Request, *response: Any) -> Request | None:  # type: ignore[override]
+        redirected = super().redirect_request(request, *response)
+        login = request.get_header("Authorization")
+        if redirected and login and urlsplit(redirected.full_url)[:2] == urlsplit(request.full_url)[:2]:
+            redirected.add_unredirected_header("Authorization", login)
+        return redirected
+
+
 def send(request: Request) -> bytes:
-    """Return the body of the registry's response. Raises ``RegistryError``."""
+    """Return the body of the registry's response. Repeats the request after a passing failure. Raises ``RegistryError``."""
+    for pause_s in _PAUSES_S:
+        try:
+            return _send_once(request)
+        except RegistryError as error:
+            if not _is_passing(error.__cause__):
+                raise
+        time.sleep(pause_s)
+    return _send_once(request)
+
+
+def _is_passing(error: BaseException | None) -> bool:
+    if isinstance(error, HTTPError):
+        return error.code == 429 or error.code >= 500
+    return isinstance(getattr(error, "reason", error), (ConnectionResetError, HTTPException))
+
+
+def _send_once(request: Request) -> bytes:
     try:
         context = ssl.create_default_context()
+        context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # which refuses an authority of plain `openssl req -x509`
         if certificates := os.environ.get("PIP_CERT"):  # a proxy that inspects pip's TLS also inspects this request
             context.load_verify_locations(certificates)
-        with urlopen(request, timeout=_TIMEOUT_S, context=context) as response:  # noqa: S310 - registry_request checks the scheme
+        opener = build_opener(HTTPSHandler(context=context), _RedirectsWithLogin)
+        with opener.open(request, timeout=_TIMEOUT_S) as response:
             return bytes(response.read())
     except HTTPError as error:
         error.close()

@@ -19,8 +19,8 @@ COPY nodes nodes
 COPY sim sim
 COPY recarga recarga
 COPY scenarios scenarios
-# The wheel's build downloads the browser's libraries, unless nodes/ has them. Empty means npm's public registry.
-ARG NPM_CONFIG_REGISTRY=""
+# The wheel's build downloads the browser's libraries, unless nodes/ has them. It asks only npm's public registry, because
+# a build argument with another registry's password would stay in the history.
 RUN python -m pip wheel --no-deps --no-build-isolation --wheel-dir /wheel . \
  && python -m pip --python /venv/bin/python install --no-deps --no-index /wheel/recarga-*.whl \
  && install -d /venv/share/sbom \

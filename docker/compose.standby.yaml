@@ -1,5 +1,5 @@
 # One node, server1, as a pair of processes on PostgreSQL: one serves, and the other takes over (docs/guides/deploy.md).
-#   docker compose -p recarga-standby -f docker/compose.standby.yaml up -d
+#   docker compose -p recarga-standby -f docker/compose.standby.yaml up -d --build
 #   http://localhost:9000/ui/    stations: ws://localhost:9000/ocpp    points: ../data/server1.yaml
 services:
   process1: &process

@@ -1,5 +1,5 @@
 # TLS for the trio, with a test certificate authority (docs/guides/add_a_proxy_and_tls.md):
-#   docker compose -p recarga-trio -f docker/compose.trio.yaml -f docker/compose.tls.yaml up -d
+#   docker compose -p recarga-trio -f docker/compose.trio.yaml -f docker/compose.tls.yaml up -d --build
 # With Compose 1, run `make image` first.
 services:
   ca: # creates missing certificates, then exits

@@ -83,6 +83,7 @@ services:
     volumes: ["client-access:/run/recarga:ro"]
     stdin_open: true
     tty: true
+    logging: {driver: none} # its output is a terminal's screen codes
     stop_grace_period: 1s # it has no state to save
     healthcheck: # whether a server is reachable
       test: [CMD, python, -m, nodes.healthcheck, "http://server1:9000/readyz"]

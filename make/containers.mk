@@ -14,7 +14,8 @@ export RECARGA_REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknow
 SOURCES = $(shell find nodes sim recarga scenarios pyproject.toml hatch_build.py package-lock.json \
 	docker/Dockerfile docker/sbom.py docker/*.lock -type f ! -path '*/__pycache__/*' ! -path '$(VENDOR)/*' \
 	-exec cksum {} + | LC_ALL=C sort | cksum | tr ' ' -)
-BUILD_IMAGE = RECARGA_SOURCES=$(SOURCES) $(TRIO) build keeper
+# Another registry is asked from outside the build, because Docker would keep a password of its URL in the image's history.
+BUILD_IMAGE = $(if $(NPM_CONFIG_REGISTRY)$(npm_config_registry),python3 hatch_build.py &&) RECARGA_SOURCES=$(SOURCES) $(TRIO) build keeper
 # The containers run as other users, from whom a umask such as 027 hides the files that they mount. None of these has a secret.
 SHARE_MOUNTS = find data data/server[123].yaml -prune ! -perm -004 -exec chmod a+rX {} + \
 	&& find docker/mosquitto docker/monitoring docker/haproxy docker/rabbitmq ! -perm -004 -exec chmod a+rX {} +

@@ -60,6 +60,15 @@ def web(
     trusted_proxy: TrustedProxy = None,
     max_connections: MaxConnections = CONNECTIONS_MAX,
     max_connections_per_address: MaxConnectionsPerAddress = None,
+    public_url: Annotated[
+        str | None,
+        typer.Option(
+            "--url",
+            envvar="RECARGA_WEB_URL",
+            metavar="URL",
+            help="Address to print at the start, such as a container's published port.",
+        ),
+    ] = None,
 ) -> None:
     """Serve the web client, and forward its requests to the first node that responds. (Every node also serves it at
     /ui.)
@@ -67,14 +76,17 @@ def web(
     survive_hangups()
     from nodes.api.server.root_path import parse_root_path
     from nodes.web.files import parse_web_broker
+    from nodes.web.libraries import require_libraries
     from nodes.web.server import serve_web
     from nodes.web.tiles import parse_tiles
 
     def ready(url: str) -> None:
+        url = (public_url or url).rstrip("/")
         announce(json, f"the web client is ready: {url}/", event="ready", url=url)
 
     set_up_logging(log_level)
     with errors(json):
+        require_libraries()
         broker_url = None if web_broker is None else parse_web_broker(web_broker)
         tls = checked_tls(tls_cert, tls_key)
         tiles = parse_tiles(web_tiles, web_tiles_credit)

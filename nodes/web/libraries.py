@@ -11,7 +11,10 @@ _SCRIPTS = ("mqtt/mqtt.esm.js", "preact/preact.mjs", "uplot/uPlot.iife.min.js")
 
 
 def require_libraries() -> None:
-    """Raise ``ConfigError`` if a library is missing, as in a checkout that was updated but not installed again."""
+    """Raise ``ConfigError`` if a library is missing, as in a checkout that was updated but not installed again.
+
+    Commands that serve or write pages call this check before they begin.
+    """
     if all((_FOLDER / script).is_file() for script in _SCRIPTS):
         return
     command = shlex.join([sys.executable, str(Path(__file__).parents[2] / "hatch_build.py")])

@@ -28,6 +28,7 @@ async def test_the_web_clients_are_trusted_proxies(duo: Project) -> None:
         for port in CLIENTS.values():
             await Server(http, port).get("/v1/points")
     assert "no trusted proxy" not in duo.compose("logs", *SERVERS)
+    assert "ready: http://localhost:8002/" in duo.compose("logs", "client_2")
 
 
 async def test_every_address_answers_on_loopback(duo: Project) -> None:

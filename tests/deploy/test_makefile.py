@@ -91,6 +91,14 @@ def test_an_unreachable_npm_registry_ends_the_installation_with_its_own_error(tm
     assert "can't be installed here" not in made.stderr
 
 
+def test_missing_libraries_are_fetched_although_the_environment_is_up_to_date(tmp_path) -> None:
+    copy_installation_files(tmp_path)
+    write_script(tmp_path / ".venv/bin/python", 'case "$*" in *version_info*) ;; *) echo "$*" >>called;; esac')
+    (tmp_path / ".venv/.run").touch()
+    subprocess.run(["make", ".venv/.run"], cwd=tmp_path, capture_output=True, check=True)
+    assert set((tmp_path / "called").read_text().splitlines()) == {"-P hatch_build.py"}
+
+
 @pytest.fixture
 def checkout(tmp_path):
     """A checkout whose .venv has another Python. Its folder ``programs`` comes first on the path of ``make_python``."""

@@ -4,20 +4,26 @@ import base64
 import hashlib
 import io
 import json
+import re
 import shutil
+import ssl
 import subprocess
 import sys
 import tarfile
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 
-from hatch_build import LIBRARIES, STAMP, VENDOR, locked_packages, provide_libraries
-from nodes.errors import ConfigError
+import hatch_build
+from hatch_build import LIBRARIES, STAMP, VENDOR, locked_packages, provide_libraries, registry_request, send
 from nodes.web import libraries
+from sim.cli import app
 from tests.support import refusing
+from tests.support.cli_runner import CliRunner
 from tests.support.npm_registry import Registry, npm_registry
+from tests.support.own_authority import write_certificates
 
 ROOT = Path(__file__).parents[2]
 FILES = {
@@ -134,23 +140,64 @@ def test_credentials_in_the_registrys_url_are_sent(project, registry, monkeypatc
     assert registry.last_authorization == f"Basic {base64.b64encode(b'ana:a/b').decode()}"
 
 
+def test_a_passing_failure_is_repeated_twice(project, registry, monkeypatch) -> None:
+    monkeypatch.setattr(hatch_build, "_PAUSES_S", (0, 0))
+    registry.detours = [(503, "")] * 5
+    assert "status 503" in failure_of(project)
+    provide_libraries(project)
+    assert (project / VENDOR / "mqtt" / STAMP).exists()
+
+
+def test_credentials_follow_a_redirect_only_within_the_registry(registry, monkeypatch) -> None:
+    with npm_registry() as storage:
+        monkeypatch.setenv("NPM_CONFIG_REGISTRY", registry.url.replace("//", "//ana:secret@"))
+        registry.detours = [(302, "/moved"), (302, f"{storage.url}/file")]
+        storage.responses["/file"] = b"content"
+        assert send(registry_request("package")) == b"content"
+        monkeypatch.undo()
+    assert (registry.paths, registry.last_authorization is None) == (["/package", "/moved"], False)
+    assert storage.last_authorization is None
+
+
+def test_an_authority_without_key_usage_is_trusted(tmp_path, monkeypatch) -> None:
+    write_certificates(tmp_path)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "cert.pem", tmp_path / "key.pem")
+    monkeypatch.setenv("PIP_CERT", str(tmp_path / "ca.pem"))
+    with npm_registry(context) as registry:
+        registry.responses["/package"] = b"content"
+        assert send(registry_request("package")) == b"content"
+
+
+def test_builds_at_the_same_time_all_succeed(project) -> None:
+    for _ in range(5):
+        shutil.rmtree(project / "nodes", ignore_errors=True)
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(provide_libraries, [project] * 4))
+        assert libraries_among([str(path) for path in project.rglob("*") if path.is_file()]) == FILES
+
+
 @pytest.mark.slow
-def test_a_source_archive_has_the_libraries_and_gives_a_wheel_without_a_registry(project, registry, tmp_path) -> None:
-    def build(target: str, folder: Path) -> Path:
-        subprocess.run([sys.executable, "-m", "hatchling", "build", "-t", target], cwd=folder, check=True)
-        [built] = (folder / "dist").iterdir()
+def test_the_source_archive_has_all_of_a_clone_and_gives_the_same_wheel_without_a_registry(registry, tmp_path) -> None:
+    def build(target: str, folder: Path, out: str) -> Path:
+        command = [sys.executable, "-m", "hatchling", "build", "-t", target, "-d", tmp_path / out]
+        subprocess.run(command, cwd=folder, check=True)
+        [built] = (tmp_path / out).iterdir()
         return built
 
-    for name in ("pyproject.toml", "hatch_build.py", ".gitignore", "README.md", "LICENSE"):
-        shutil.copy(ROOT / name, project)
-    shutil.copytree(ROOT / "docker", project / "docker")
-    with tarfile.open(build("sdist", project)) as archive:
+    def files_of(wheel: Path) -> list[str]:
+        with zipfile.ZipFile(wheel) as archive:
+            return sorted(archive.namelist())
+
+    with tarfile.open(build("sdist", ROOT, "archive")) as archive:
         assert libraries_among(archive.getnames()) == FILES
         archive.extractall(tmp_path / "unpacked", filter="data")
-    registry.paths.clear()
     [unpacked] = (tmp_path / "unpacked").iterdir()
-    with zipfile.ZipFile(build("wheel", unpacked)) as wheel:
-        assert libraries_among(wheel.namelist()) == FILES
+    tracked = subprocess.check_output(["git", "ls-files", "-z"], cwd=ROOT, text=True).split("\0")
+    assert [path for path in tracked if not (unpacked / path).exists()] == []
+    direct = files_of(build("wheel", ROOT, "direct"))
+    assert files_of(build("wheel", unpacked, "indirect")) == direct
+    assert libraries_among(direct) == FILES
     assert registry.paths == []
 
 
@@ -160,7 +207,14 @@ def test_the_hook_and_the_lock_have_exactly_the_dependencies_of_package_json() -
     assert versions == json.loads((ROOT / "package.json").read_text())["dependencies"]
 
 
-def test_a_checkout_without_the_libraries_says_how_to_get_them(tmp_path, monkeypatch) -> None:
+@pytest.mark.parametrize(
+    "command",
+    ["node --id north", "web --node URL", "up", "run smoke", "sweep smoke", "capacity smoke", "explore smoke"],
+)
+def test_a_command_says_how_to_get_missing_libraries_before_it_begins(tmp_path, monkeypatch, command) -> None:
     monkeypatch.setattr(libraries, "_FOLDER", tmp_path)
-    with pytest.raises(ConfigError, match=r"libraries are missing.*hatch_build\.py"):
-        libraries.require_libraries()
+    monkeypatch.chdir(tmp_path)
+    result = CliRunner().invoke(app, command.replace("URL", refusing.URL).split(), env={"COLUMNS": "500"})
+    assert result.exit_code != 0
+    assert list(tmp_path.iterdir()) == []
+    assert re.search(r"libraries are missing.*hatch_build\.py", result.output)

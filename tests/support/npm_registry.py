@@ -1,5 +1,6 @@
 """A small npm registry on this machine."""
 
+import ssl
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -15,6 +16,8 @@ class Registry(HTTPServer):
         super().__init__(("127.0.0.1", 0), _Handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.responses: dict[str, bytes] = {}
+        self.detours: list[tuple[int, str]] = []
+        """The status and ``Location`` of the next responses, which come before those of ``responses``."""
         self.paths: list[str] = []
         self.last_authorization: str | None = None
         self.last_body = b""
@@ -26,6 +29,12 @@ class _Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.server.paths.append(self.path)
         self.server.last_authorization = self.headers["Authorization"]
+        if self.server.detours:
+            status, location = self.server.detours.pop(0)
+            self.send_response(status)
+            self.send_header("Location", location)
+            self.end_headers()
+            return
         self.send_response(200 if self.path in self.server.responses else 404)
         self.end_headers()
         self.wfile.write(self.server.responses.get(self.path, b""))
@@ -39,12 +48,15 @@ class _Handler(BaseHTTPRequestHandler):
 
 
 @contextmanager
-def npm_registry() -> Iterator[Registry]:
+def npm_registry(tls: ssl.SSLContext | None = None) -> Iterator[Registry]:
     """Run a registry, and name it in ``NPM_CONFIG_REGISTRY``."""
     with Registry() as registry, pytest.MonkeyPatch.context() as patch:
+        if tls is not None:
+            registry.socket = tls.wrap_socket(registry.socket, server_side=True)
+            registry.url = f"https://localhost:{registry.server_port}"
         patch.delenv("npm_config_registry", raising=False)
         patch.setenv("NPM_CONFIG_REGISTRY", registry.url)
-        patch.setenv("no_proxy", "127.0.0.1")
+        patch.setenv("no_proxy", "127.0.0.1,localhost")
         thread = threading.Thread(target=registry.serve_forever, kwargs={"poll_interval": 0.01})
         thread.start()
         try:

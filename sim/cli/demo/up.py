@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from nodes.web.libraries import require_libraries
 from sim.cli.terminal import CommandError, JsonOption, console, foreseen, say, warn, warn_of_variables
 
 if TYPE_CHECKING:
@@ -61,6 +62,7 @@ def up(
 ) -> None:
     """Start a broker and nodes on this machine, print their addresses, and keep them running until Ctrl-C."""
     with foreseen(json=json):
+        require_libraries()
         warn_of_variables(json=json)
         try:
             # A checkout has points files there. A WAL file that was left behind would be applied to a new database.

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from nodes.web.libraries import require_libraries
 from sim.cli.run.docker_setup import check_docker_plays, prepare_docker, running_project
 from sim.cli.run.options import (
     CLUSTER,
@@ -230,6 +231,7 @@ def run(
 
     with foreseen(json=json):
         remove_earlier_results(out)
+        require_libraries()
         if scenario is None:
             raise BadOption(_HOW_TO_BEGIN)
         remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster, stations, compose, live_nodes)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Annotated, Literal
 import typer
 
 from nodes.util.command_line import seconds_parser
+from nodes.web.libraries import require_libraries
 from sim.cli.run.options import CLUSTER, Mode, RemoteOptions, chosen_mode
 from sim.cli.studies.workers import EngineOption, Spread, WorkersOption
 from sim.cli.terminal import (
@@ -114,6 +115,7 @@ def capacity(
     from sim.worlds.credentials import Credentials
 
     with foreseen(json=json):
+        require_libraries()
         remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster, live_nodes=live_nodes)
         where = chosen_mode(Mode(mode), remote)
         if remote.is_central_system:

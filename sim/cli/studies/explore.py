@@ -9,6 +9,7 @@ from typing import Annotated
 import typer
 
 from nodes.util.command_line import seconds_parser
+from nodes.web.libraries import require_libraries
 from sim.cli.studies.workers import EngineOption, check_engine
 from sim.cli.terminal import BadOption, CommandError, JsonOption, console, foreseen, say, stopping_in_order
 from sim.engine.processes.dask import LOCAL
@@ -107,6 +108,7 @@ def explore(
     from sim.engine.processes.pool import LocalPool
 
     with foreseen(json=json):
+        require_libraries()
         if python is not None and not twice:
             raise BadOption("--python requires --twice")
         if python is not None and shutil.which(python) is None:

@@ -8,6 +8,7 @@ from typing import Annotated, Literal
 import typer
 
 from nodes.util.durations import typed_seconds
+from nodes.web.libraries import require_libraries
 from sim.cli.terminal import BadOption, JsonOption, foreseen, warn_of_variables
 
 
@@ -102,6 +103,7 @@ def sweep(
 
     with foreseen(json=json):
         remove_earlier_results(out)
+        require_libraries()
         for name in measure or ():
             if name not in MEASURES:
                 raise BadOption(f"--measure {name}: there is no such figure; there are {', '.join(MEASURES)}")

@@ -88,6 +88,4 @@ async def provide_image(tag: str, log: Path, on_phase: Callable[[str], None]) ->
             command.append("--load")
         if base := os.environ.get("RECARGA_PYTHON_IMAGE"):
             command += ["--build-arg", f"BASE={base}"]
-        if os.environ.get("NPM_CONFIG_REGISTRY"):
-            command += ["--build-arg", "NPM_CONFIG_REGISTRY"]  # Docker reads the value, which may hold a password
         await follow([*command, str(context)], log, show_step)
