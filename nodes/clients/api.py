@@ -47,8 +47,6 @@ _PENDING_POLL_S = 0.3
 """Interval at which a pending trip is read again. Most trips are decided within the first interval."""
 _REQUESTS_MAX = 8
 """Maximum number of concurrent requests of ``look_up``."""
-_CONDITIONAL_TRIES = 5
-"""Maximum number of attempts of a change that an older node refuses because other drivers have booked the point."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -397,32 +395,20 @@ class Network:
     ) -> Reservation:
         """Send a change that takes effect only if the reservation is still as ``seen``.
 
-        Nodes before 0.16 check ``If-Match`` in place of ``if_version``, and so also refuse after another driver's
-        booking. The change is then repeated for the point's present version.
-
         ``is_done`` says that ``seen`` already shows the change. A repeated command reads a later version than its first
         run did, so the node takes its key for a reused one.
         """
         path = f"/v1/reservations/{seen.id}"
         query = {**query, "if_version": seen.version}
-        witness = seen.raw["witness"]
-        tries = 0
-        while True:
-            try:
-                etag = f"{witness[0]}-{witness[1]}"
-                reply = await self.client.ask(method, path, query=query, body=body, key=key or new_key(), version=etag)
-                return Reservation.read(reply.data)
-            except Problem as refusal:
-                if is_done and refusal.kind == "idempotency-key-reused":
-                    return seen
-                tries += 1
-                if refusal.status != 412 or tries == _CONDITIONAL_TRIES:
-                    raise
-                present = await self.reservation(seen.id)
-                if refusal.kind == "record-changed" or present.raw["witness"] != seen.raw["witness"]:
-                    raise ReservationChanged(present) from None
-                witness = refusal.body["witness"]
-                key = None  # the node has stored the refusal under the key
+        try:
+            reply = await self.client.ask(method, path, query=query, body=body, key=key or new_key())
+        except Problem as refusal:
+            if is_done and refusal.kind == "idempotency-key-reused":
+                return seen
+            if refusal.kind == "record-changed":
+                raise ReservationChanged(await self.reservation(seen.id)) from None
+            raise
+        return Reservation.read(reply.data)
 
     async def _wait_for_decision(self, reply: Reply) -> Trip:
         """Poll an accepted trip (202) until the status changes or the deadline passes. Return the last known state."""

@@ -33,13 +33,10 @@ class Mover:
         plan = driver.plan
         self._driver = driver
         self._rng = driver.client.randomness.stream("moving", plan.vehicle if plan.stream is None else plan.stream)
-        self._has_versions = False
-        """Whether the reservation's owner checks versions. Older nodes and runs without nodes don't."""
 
     def move(self, reservation: Json) -> Generator[Event, Any, Json]:
         """Move or extend the reservation at some time before the driver would have arrived. Return it as it is then."""
         driver = self._driver
-        self._has_versions = driver.client.has_nodes and "version" in reservation
         start_ms = reservation["start_ms"]
         end_ms = reservation["end_ms"]
         arrival_s = driver.simulated_s(start_ms) + driver.plan.lateness_s
@@ -54,7 +51,7 @@ class Mover:
             if to_ms < start_ms and self._rng.random() < _SAME_END_SHARE:
                 del window["end_ms"]
         moved = yield from self._ask(reservation["id"], reservation.get("version"), window)
-        if moved is not None and self._has_versions and driver.client.scenario.virtual.is_exploration:
+        if moved is not None and driver.client.has_nodes and driver.client.scenario.virtual.is_exploration:
             yield from self._deliver_delayed(reservation, moved)
         return moved or reservation
 
@@ -83,7 +80,7 @@ class Mover:
             return end_ms
         window = {"end_ms": end_ms + self._rng.randint(1, max(1, end_ms - session["started_ms"]))}
         version = None
-        if self._has_versions:
+        if self._driver.client.has_nodes:
             # The start has changed the reservation too, whose version is now the point's sequence number at the start.
             _epoch, version = session["witness"]
         moved = yield from self._ask(session["reservation_id"], version, window)

@@ -87,7 +87,7 @@ class NodeRecorder:
             if period.number <= node.period:  # two readings were under way at once
                 continue
             node.period = period.number
-            began_s = self._step_began_s if period.began_s is None else period.began_s + offset_s
+            began_s = period.began_s + offset_s
             step = bisect_right(self.ends_s, began_s + _EARLY_S_MAX)
             if step < len(self.record.lines):
                 self._add_marks(node_id, step, period)

@@ -8,10 +8,10 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 
-def write_certificates(folder: Path, *, is_strict: bool = False) -> None:
+def write_certificates(folder: Path) -> None:
     """Write the authority's ``ca.pem``, and ``cert.pem`` and ``key.pem`` for the name localhost.
 
-    Unless ``is_strict``, the authority lacks the extension keyUsage, as after plain ``openssl req -x509``.
+    The authority lacks the extension keyUsage, as after plain ``openssl req -x509``.
     """
     authority_key = ec.generate_private_key(ec.SECP256R1())
     key = ec.generate_private_key(ec.SECP256R1())
@@ -29,8 +29,7 @@ def write_certificates(folder: Path, *, is_strict: bool = False) -> None:
         certificate = draft.sign(authority_key, hashes.SHA256())
         (folder / file_name).write_bytes(certificate.public_bytes(serialization.Encoding.PEM))
 
-    usage = [x509.KeyUsage(False, False, False, False, False, True, True, False, False)] if is_strict else []
-    write("ca.pem", authority, authority_key.public_key(), x509.BasicConstraints(ca=True, path_length=None), *usage)
+    write("ca.pem", authority, authority_key.public_key(), x509.BasicConstraints(ca=True, path_length=None))
     names = x509.SubjectAlternativeName([x509.DNSName("localhost")])
     write("cert.pem", x509.Name.from_rfc4514_string("CN=localhost"), key.public_key(), names)
     (folder / "key.pem").write_bytes(

@@ -38,8 +38,8 @@ class Period:
     mailboxes: dict[str, int]
     """The greatest length of each mailbox that was used, by the id of the point."""
     changes: list[MemberChange]
-    began_s: float | None = None
-    """The beginning of the period, on the process's own clock. Nodes of 0.15.0 don't give the beginning."""
+    began_s: float
+    """The beginning of the period, on the process's own clock."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +51,7 @@ class Activity:
     """The time of the reading, on the process's own clock."""
     periods: list[Period]
     versions: Versions | None = None
-    """The spread of changes, if the reader has asked for it. Nodes of 0.15.0 keep no such record."""
+    """The spread of changes, if the reader has asked for it."""
 
 
 class ActivityLog:

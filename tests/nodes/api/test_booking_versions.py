@@ -104,11 +104,11 @@ async def test_a_relocation_into_a_site_keeps_to_that_sites_limits(net):
     assert refused.problem == "cannot-relocate"
 
 
-def test_a_forwarded_version_is_never_unconditional_for_an_older_owner():
+def test_a_forwarded_request_has_the_conditions_that_its_sender_gave():
     cancel = Cancel(f"{BAY}.r1-2", "ana")
     alone = http_request(Request(BAY, cancel, if_version=2), 1_000)
     assert alone.path.endswith("?driver_id=ana&if_version=2")
-    assert alone.headers["If-Match"] == '"0-0"'
+    assert "If-Match" not in alone.headers
     both = Request(BAY, cancel, if_match=(1, 2), if_version=2)
     assert http_request(both, 1_000).headers["If-Match"] == '"1-2"'
     assert both.fingerprint == Request(BAY, cancel, if_match=(1, 2)).fingerprint

@@ -2,12 +2,12 @@
 
 import json
 import os
+import sqlite3
 import subprocess
 import sys
 import time
 from base64 import b64encode
-from contextlib import suppress
-from functools import partial
+from contextlib import closing, suppress
 from itertools import count, permutations
 from pathlib import Path
 from urllib.error import HTTPError
@@ -42,7 +42,7 @@ class Network:
         self.ports = {node: free_port() for node in NODES}
         origin = "https://localhost" if is_tls else "http://127.0.0.1"
         self.urls = {node: f"{origin}:{port}" for node, port in self.ports.items()}
-        write_certificates(folder, is_strict=True)  # the last release trusts no other authority
+        write_certificates(folder)
         self.tls = client_context(folder / "ca.pem") if is_tls else None
         self.processes = {}
         self.hours = count(24)
@@ -200,15 +200,23 @@ def test_cards_blocks_and_partners_work_at_every_step(network):
     assert PARTNER in network.run("partner", "list", f"--node={network.urls['hill']}", "--token-file=token")
 
 
-@pytest.mark.parametrize("network", ["https"], indirect=True)
-def test_the_upgrade_joins_a_network_whose_authority_the_last_release_refuses(network):
+@pytest.mark.parametrize("network", ["http"], indirect=True)
+def test_a_name_that_one_node_has_stored_with_a_space_keeps_its_bookings(network):
     set_up_partners(network)
-    write_certificates(network.folder)
-    network.tls = client_context(network.folder / "ca.pem")
-    for node in NODES:
+    network.must("vale", "PATCH", "/v1/contacts/ana", {"language": "pt"})
+    network.stop("vale")
+    with closing(sqlite3.connect(network.folder / "vale/vale.db")) as database, database:
+        database.execute("update contact set id = 'ana '")  # as a migration leaves such a name
+    network.start("vale", network.release)
+    network.wait_until_joined()
+    booked = set()
+    for node in ("hill", "vale"):
+        start_ms = time.time_ns() // 1_000_000 + next(network.hours) * HOUR_MS
+        wish = {"point_id": "vale.quay", "driver_id": "ana ", "start_ms": start_ms, "end_ms": start_ms + HOUR_MS // 2}
+        booked.add(network.must("vale", "POST", "/v1/reservations", wish)["id"])
         network.stop(node)
         network.start(node, ROOT)
-        wait_until(partial(network.is_ready, node))
-    network.wait_until_joined()
-    driver = network.token("driver", "ines", COMPANY)
-    wait_until(lambda: network.reserve("hill", "vale", driver) == 201, every_s=0.5)
+        network.wait_until_joined()
+        for asked in COMPANY:
+            found = network.must(asked, "GET", "/v1/reservations?driver_id=ana%20")["items"]
+            assert {reservation["id"] for reservation in found} == booked

@@ -73,14 +73,12 @@ def open_reservation(user: BrowserUser, url: str, driver: str, action: str) -> A
     return page
 
 
-@pytest.mark.parametrize(("day", "knows_versions"), [(2, True), (3, False)])
-def test_a_driver_is_asked_again(url: str, user: BrowserUser, day: int, knows_versions: bool) -> None:
-    """Also by a node that ignores ``if_version``, where another driver's booking must not fail the request."""
+def test_a_driver_is_asked_again(url: str, user: BrowserUser) -> None:
+    """Another driver's booking must not fail the request."""
+    day = 2
     driver = f"Vera{day}"
     path = book(url, driver, day)
     page = open_page(user, url, "mine", driver=driver)
-    if not knows_versions:
-        page.route(re.compile("if_version"), lambda route: route.continue_(url=route.request.url.partition("?")[0]))
     press(page, "Change time")
     press(page, "30 min longer")
     change(url, "PATCH", path, window(day, 6))

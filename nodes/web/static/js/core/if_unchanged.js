@@ -2,7 +2,7 @@
 
 import { call, get, Problem, silentNodeOf } from "./api.js";
 
-const CHANGED = ["record-changed", "precondition-failed", "moved-meanwhile"];
+const CHANGED = ["record-changed", "moved-meanwhile"];
 
 /** Return the path of a reservation, or of a waiting entry, which alone has a position. */
 export const pathOf = (booking) => `/v1/${"position" in booking ? "waiting" : "reservations"}/${booking.id}`;
@@ -26,22 +26,8 @@ export async function inSafeOrder(requests) {
   return [...changed, ...others];
 }
 
-/**
- * As `call`, for a change of the booking `seen`. Nodes before 0.16 ignore `if_version`, and compare `If-Match` with the
- * point's version. If only the point has changed, the request is repeated once for the point's present version.
- */
-export async function callIfUnchanged(seen, method, path, options = {}) {
+/** As `call`, for a change of the booking `seen`. */
+export function callIfUnchanged(seen, method, path, options = {}) {
   const condition = seen.version ? `${path.includes("?") ? "&" : "?"}if_version=${seen.version}` : "";
-  const headers = seen.witness ? { "If-Match": `"${seen.witness.join("-")}"` } : {};
-  try {
-    return await call(method, path + condition, { ...options, headers });
-  } catch (error) {
-    if (error.kind !== "precondition-failed") throw error;
-  }
-  const present = await call("GET", pathOf(seen));
-  if (String(present.data.witness) !== String(seen.witness)) throw new Problem(412, { type: "record-changed" }, null);
-  if (options.mayRepeat?.() === false) throw new Problem(412, { type: "precondition-failed" }, null);
-  const [pointVersion] = present.headers.get("ETag").match(/\d+-\d+/);
-  const key = options.key && `${options.key}-${pointVersion}`;
-  return call(method, path + condition, { ...options, key, headers: { "If-Match": `"${pointVersion}"` } });
+  return call(method, path + condition, options);
 }

@@ -39,8 +39,7 @@ export async function relocateReservation(reservation, day, note = null, formerI
   async function move(body, dialog) {
     target = points.get(body.point_id);
     if (booking === null && !(await acceptsPrice(reservation, target))) return null;
-    const relocatesAnywhere = Boolean(reservation.version); // nodes before 0.16 relocate only within a site
-    if (target.node !== own.node || !(own.site_id || relocatesAnywhere)) return rebook(dialog);
+    if (target.node !== own.node) return rebook(dialog);
     const path = `${pathOf(reservation)}/relocate`;
     const ended = await dialog.send({ kind: "relocate", method: "POST", path, body, before: reservation });
     return ended === null || ended === OUTDATED ? ended : announce({ ...reservation, point_id: target.id }, day);
