@@ -158,7 +158,7 @@ def _is_http_url(text: str) -> bool:
 class _RedirectsWithLogin(HTTPRedirectHandler):
     """Follows redirects, and repeats the credentials only to the same scheme, host and port."""
 
-    def redirect_request(self, request: Request, *response: Any) -> Request | None:  # type: ignore[override]
+    def redirect_request(self, request: Request, *response: Any) -> Request | None:
         redirected = super().redirect_request(request, *response)
         login = request.get_header("Authorization")
         if redirected and login and urlsplit(redirected.full_url)[:2] == urlsplit(request.full_url)[:2]:

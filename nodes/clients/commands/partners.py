@@ -126,7 +126,7 @@ async def _agree(
 
 
 async def _end(context: CommandContext, partner: _Partner, server: _Servers = None) -> None:
-    """End an agreement. Existing bookings can still be started, and are billed."""
+    """End an agreement. Existing bookings can still be started, and are billed. Exit code 6: a node may still have the agreement."""
     from nodes.clients.partner_api import Partner
 
     async def end(node_id: str) -> Partner:

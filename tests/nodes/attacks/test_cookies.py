@@ -33,7 +33,7 @@ async def test_a_token_is_changed_for_a_cookie_that_no_script_reads(net: NodesWi
     assert 3_500 <= age_s <= 3_600
     who = await net.guest(Cookie=pair).get("/v1/session")
     expected = {"authentication": True, "role": "driver", "sub": "ana", "nodes": None, "reports_energy": False}
-    assert who.body | {"expires_ms": 0} == expected | {"expires_ms": 0}
+    assert who.body | {"expires_ms": 0} == expected | {"expires_ms": 0, "cluster": "recarga"}
     assert who.headers["Cache-Control"] == "no-store"
 
 
@@ -105,7 +105,7 @@ async def test_a_node_without_keys_says_so(tmp_path: Path) -> None:
     async with running_node(tmp_path) as client:
         who = await client.get("/v1/session")
         expected = {"authentication": False, "role": None, "sub": None, "expires_ms": None, "nodes": None}
-        assert who.body == expected | {"reports_energy": True}
+        assert who.body == expected | {"reports_energy": True, "cluster": "recarga"}
         signed_in = await client.post("/v1/session", {"token": "anything"})
         assert (signed_in.status, "Set-Cookie" in signed_in.headers) == (204, False)
         assert (await client.send("DELETE", "/v1/session")).status == 204

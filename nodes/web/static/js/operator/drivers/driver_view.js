@@ -6,7 +6,7 @@ import { address } from "../../core/address.js";
 import { call } from "../../core/api.js";
 import { date, joinWords } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { identity } from "../../core/identity.js";
+import { identity, normalName } from "../../core/identity.js";
 import { refreshResponses } from "../../core/responses.js";
 import { toast } from "../../core/toast.js";
 import { DataTable, tableColumn } from "../../core/ui/data_table.js";
@@ -28,8 +28,11 @@ export const POLL_MS = 5_000;
 export const isUsed = (device) => device.signed_in_ms !== null;
 
 /** The page. */
-export function DriverPage({ name }) {
-  const reading = useGet("/v1/drivers", { like: name }, POLL_MS);
+export function DriverPage({ spelling }) {
+  const reading = useGet("/v1/drivers", { like: spelling }, POLL_MS);
+  const stored = useRef(null); // stays after an erasure, so that the page doesn't turn to another driver
+  if (reading.data?.items.some(({ id }) => id === spelling)) stored.current = spelling;
+  const name = stored.current === spelling ? spelling : normalName(spelling);
   const erasure = useErasure(name);
   const noteRef = useRef(null);
   const driver = reading.data?.items.find(({ id }) => id === name);

@@ -16,7 +16,7 @@ import { invite } from "./invite_dialog.js";
 const PAGE = 50;
 
 /** The list, or the page of the driver with this id. */
-export const View = ({ id, query }) => (id === null ? h(DriversPage, { query }) : h(DriverPage, { name: id }));
+export const View = ({ id, query }) => (id === null ? h(DriversPage, { query }) : h(DriverPage, { spelling: id }));
 
 function stateOf({ blocked, devices }) {
   if (blocked) return tag(t("drivers.blocked"), "bad");
