@@ -239,7 +239,7 @@ class StationGateway(StationCalls):
         connection = actor.connect(
             dialect, link if self._lease is None else _LeasedLink(link, self._lease), self.new_id
         )
-        actor.cards.on_connected(actor.heard_ms)
+        actor.cards.on_connected(actor.heard_ms, station.last_seen_ms or 0)
         now_ms = actor.cards.connected_ms
         is_back = station.last_seen_ms is not None and station.last_seen_ms < self.history.started_ms
         self.history.add(station_id, EventKind.CONNECTION, "connected-after-start" if is_back else "connected")

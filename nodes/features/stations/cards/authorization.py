@@ -63,15 +63,22 @@ class Authorization:
         self._is_charging = is_charging
         self.offline_since_ms = 0
         """The earliest time from which the station may have a backlog."""
+        self._contact_ms = 0
+        """When the station was last heard before its present connection, also by an earlier process of the node."""
         self._backlog_ms = 0
         """When the station connected, or last sent a late report of its backlog."""
         self._named: dict[str, tuple[str, str]] = {}
         """The id of the last reservation sent to the station, and the accompanying parent id, by point."""
 
-    def on_connected(self, heard_ms: int) -> None:
-        """Note a new connection. ``heard_ms`` is the time of the station's last message, or 0 if that is unknown."""
+    def on_connected(self, heard_ms: int, stored_contact_ms: int) -> None:
+        """Note a new connection.
+
+        ``heard_ms`` is the time of the station's last message to this process, and ``stored_contact_ms`` is the last contact
+        in the station's record. An unknown time is 0.
+        """
         if heard_ms - self._backlog_ms >= BACKLOG_MS:  # a shorter connection may have left an older backlog
             self.offline_since_ms = heard_ms - _QUEUED_MS
+        self._contact_ms = max(heard_ms, stored_contact_ms)
         self.connected_ms = self._clock.now_ms()
         self.extend_backlog()
 
@@ -215,7 +222,11 @@ class Authorization:
         has started at the point since.
         """
         last = point.ended_session
-        if last is None or point.session is not None or not self.may_be_backlog(last.ended_ms or 0):
+        if last is None or point.session is not None:
+            return None
+        stopped_ms = last.ended_ms or 0
+        was_offline_at_stop = self._contact_ms - _QUEUED_MS <= stopped_ms and self.may_be_backlog(stopped_ms)
+        if not was_offline_at_stop:
             return None
         since_ms = self._since_called_off_ms(point, first)
         has_card = since_ms is not None and since_ms >= _SAME_CAR_MS
