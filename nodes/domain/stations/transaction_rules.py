@@ -155,7 +155,8 @@ def _with_readings(session: Session, command: ReportTransaction, now_ms: int) ->
     for at_ms, register_wh in _new_readings(session, command.readings):
         if register_wh != command.stop_wh:
             session = with_register(session, min(at_ms, now_ms), register_wh)
-    if command.ended_ms is None and session.is_open:
+    has_late_samples = not session.is_open and bool(command.readings)
+    if command.ended_ms is None and not has_late_samples:
         return session
     if command.ended_ms is None or command.stop_wh is None:
         return within_power(session)

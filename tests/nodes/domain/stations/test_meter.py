@@ -134,14 +134,16 @@ def test_a_real_charge_is_billed_whole(start_wh, step_wh, step_minutes, has_stop
     samples = [start_wh + step_wh * step for step in (1, 2, 3)]
     point = charged(start_wh, samples, None, step_minutes=step_minutes)
     end_ms = at(3 * step_minutes)
-    accepted(point, ReportTransaction("CP1", "t1", (), end_ms, "Local", samples[-1] if has_stop else None), end_ms)
+    for _ in range(2):  # stations repeat their stops
+        accepted(point, ReportTransaction("CP1", "t1", (), end_ms, "Local", samples[-1] if has_stop else None), end_ms)
     assert (session_of(point).energy_wh, session_of(point).implausible_wh) == (3 * step_wh, None)
 
 
+@pytest.mark.parametrize("stop_wh", [None, 0])
 @pytest.mark.parametrize(("start_wh", "billed_wh"), [(0, 0), (312_000, 26_619)])
-def test_samples_beyond_the_points_power_are_shown_as_implausible(start_wh, billed_wh):
+def test_samples_beyond_the_points_power_are_shown_as_implausible(start_wh, billed_wh, stop_wh):
     point = charged(start_wh, [start_wh + 42_000, start_wh + 44_000], None, step_minutes=60)
-    accepted(point, ReportTransaction("CP1", "t1", ended_ms=at(121)), at(121))
+    accepted(point, ReportTransaction("CP1", "t1", (), at(120), "Local", stop_wh), at(121))
     assert (session_of(point).energy_wh, session_of(point).implausible_wh) == (billed_wh, 44_000 - billed_wh)
 
 
