@@ -11,6 +11,7 @@ import orjson
 
 from sim.city.charger.times import to_text
 from sim.errors import MeasureError
+from sim.measure.headroom.load import Calls, Period
 from sim.records.history import Json
 from sim.scenario.limits.terms import Figure, quantile_of
 from sim.util.statistics.samples import percentile
@@ -136,6 +137,12 @@ class OcppMeasures:
     latencies_ms: dict[str, array[float]]
     calls_s: Mapping[str, Sequence[float]] = field(default_factory=dict)
     """The time of each call of the load, by the station's node."""
+
+    @property
+    def calls(self) -> Calls:
+        """The calls as load for the headroom. A station that is back from a storm reports its state within a second."""
+        ended = ((storm.to_s, storm.recovery_s or 0.0) for storm in self.load.storms if storm.to_s is not None)
+        return Calls(self.calls_s, [Period(to_s, to_s + recovery_s + 1) for to_s, recovery_s in ended])
 
     def value(self, figure: Figure) -> float | None:
         """Return a figure of ``sim.scenario.limits.parser.OF_STATIONS``; its ``kind`` is an action. None: no data."""

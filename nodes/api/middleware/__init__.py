@@ -28,8 +28,8 @@ A request passes these layers, the outermost first. A layer in brackets exists o
 16. ``CsrfProtection`` refuses requests that another site's page has caused.
 17. ``BodyLimit`` refuses a large body before the body is read.
 18. ``FairShare`` lets expensive requests take turns, caller by caller.
-20. ``DirectCalls`` calls simple endpoints itself, because FastAPI's routing takes longer than a reservation.
-21. ``IgnoredParameters`` names unknown query parameters. Only requests that FastAPI routes come this far.
+19. ``DirectCalls`` calls simple endpoints itself, because FastAPI's routing takes longer than a reservation.
+20. ``IgnoredParameters`` names unknown query parameters. Only requests that FastAPI routes come this far.
 
 A middleware that only passes a request on returns the next application's awaitable, instead of wrapping the awaitable
 in another coroutine.

@@ -106,7 +106,10 @@ class _Steps:
         self.healthy = [step for step in range(len(self.edges_s) - 1) if step not in self.disturbed]
 
     def overlapping(self, period: Period) -> range:
-        return range(bisect_right(self.edges_s, period.from_s) - 1, bisect_left(self.edges_s, period.until_s))
+        return range(
+            bisect_right(self.edges_s, period.from_s) - 1,
+            min(len(self.periods), bisect_left(self.edges_s, period.until_s)),
+        )
 
     def has_fault(self, period: Period) -> bool:
         return not self.disturbed.isdisjoint(self.overlapping(period))
@@ -208,6 +211,15 @@ class _Resource:
             yield _Use(self._share_in(window), window.period, is_estimated=False)
             if period != window.period:
                 yield _Use(self._checked(self._cost_s(window, demand) * per_s, period), period, is_estimated=True)
+                if period.count(demand.of_crowds_s) > period.count(demand.due_s) / 2:
+                    yield from self._single_steps(period)
+
+    def _single_steps(self, period: Period) -> Iterator[_Use]:
+        """Yield the use in each step of a crowd or a storm, whose requests may cost more than the window's others."""
+        for step in self._steps.overlapping(period):
+            window = Window(range(step, step + 1), self._steps.periods[step])
+            if self._is_measured(window.steps):
+                yield _Use(self._share_in(window), window.period, is_estimated=False)
 
     def _share_in(self, window: Window) -> float:
         return self._load_in(window.steps) / window.period.length_s

@@ -31,6 +31,14 @@ class Period(NamedTuple):
         return bisect_left(ordered_s, self.until_s) - bisect_left(ordered_s, self.from_s)
 
 
+class Calls(NamedTuple):
+    """The calls of a run's stations."""
+
+    by_node_s: Mapping[str, Sequence[float]]
+    storms: Sequence[Period]
+    """The periods in which the stations came back after a storm."""
+
+
 @dataclass(slots=True)
 class Demand:
     """The times of a set of requests. After ``sort``, each series is in order by itself."""
@@ -38,7 +46,7 @@ class Demand:
     due_s: array[float] = column("d")
     done_s: array[float] = column("d")
     of_crowds_s: array[float] = column("d")
-    """The times in ``due_s`` that belong to crowds, and so are no chance."""
+    """The times in ``due_s`` that belong to crowds or to storms of stations, and so are no chance."""
 
     def add(self, due_s: float, done_s: float, *, is_of_crowd: bool = False) -> None:
         """Add a request."""
@@ -75,11 +83,11 @@ class Load:
 def load_of(
     recording: Recording,
     node_ids: Sequence[str],
-    calls_s: Mapping[str, Sequence[float]],
+    calls: Calls,
     users: Mapping[Period, float],
     left_out: Collection[int] = (),
 ) -> Load:
-    """Return a run's load without the rows ``left_out``. ``calls_s`` has the times of the stations' calls by node."""
+    """Return a run's load without the rows ``left_out``."""
     operations = recording.operations
     owners = list(operations.nodes)
     read = operations.functions.get("read")
@@ -106,11 +114,13 @@ def load_of(
         if (vehicle := operations.vehicle[row]) >= 0 and vehicle not in arrived:
             arrived.add(vehicle)
             load.arrivals.add(due_s, due_s)
-    for node_id, times_s in calls_s.items():
+    for node_id, times_s in calls.by_node_s.items():
         load.recorded_s += times_s
+        in_storms_s = [at_s for at_s in times_s if any(storm.from_s <= at_s < storm.until_s for storm in calls.storms)]
         for demand in (load.whole, *(load.by_resource[name] for name in (node_id, node_id + WRITER_SUFFIX, BROKER))):
             demand.due_s.extend(times_s)
             demand.done_s.extend(times_s)
+            demand.of_crowds_s.extend(in_storms_s)
     load.recorded_s.sort()
     for demand in (load.whole, load.arrivals, *load.by_resource.values()):
         demand.sort()

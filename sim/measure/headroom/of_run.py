@@ -1,6 +1,6 @@
 """The headroom of a recorded run: the resources' room, the nodes' stated limits, and the room beside a crowd."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from math import inf, nextafter
 
@@ -10,7 +10,7 @@ from sim.measure.databases import NodeDatabase
 from sim.measure.drivers.active_drivers import ActiveDrivers
 from sim.measure.faults.effects import Fault
 from sim.measure.headroom.estimate import Headroom, LimitRoom, headroom
-from sim.measure.headroom.load import Period, load_of
+from sim.measure.headroom.load import Calls, Period, load_of
 from sim.measure.node_record import NodeRecord
 from sim.measure.recording import Recording
 
@@ -23,11 +23,11 @@ def headroom_of_run(
     record: NodeRecord,
     load_s: float,
     faults: Iterable[Fault],
-    calls_s: Mapping[str, Sequence[float]],
+    calls: Calls,
     drivers: ActiveDrivers | None,
     limit: LimitRoom | None,
 ) -> Headroom:
-    """Return the headroom of a run in which drivers came for ``load_s``. ``calls_s`` has the times of the stations' calls by node."""
+    """Return the headroom of a run in which drivers came for ``load_s``."""
     if all(time_s is None for times_s in record.busy.seconds.values() for time_s in times_s):
         return Headroom(
             why_none="the run has no record of the nodes' CPU time (virtual.cpu: none, or an older version)"
@@ -41,14 +41,14 @@ def headroom_of_run(
         periods.append(Period(left_s, nextafter(left_s, inf)))
     node_ids = list(record.nodes)
     users = {} if drivers is None else _users(drivers)
-    room = headroom(record.busy, load_of(recording, node_ids, calls_s, users), node_ids, periods, scale)
+    room = headroom(record.busy, load_of(recording, node_ids, calls, users), node_ids, periods, scale)
     if room.factor is None:
         return room
     rest = Headroom()
     if crowds := _crowds_at_peak(recording, room):
         left_out = {row for rows in crowds for row in rows}
         periods += [_period_of(recording, rows) for rows in crowds]
-        rest = headroom(record.busy, load_of(recording, node_ids, calls_s, users, left_out), node_ids, periods, scale)
+        rest = headroom(record.busy, load_of(recording, node_ids, calls, users, left_out), node_ids, periods, scale)
     if rest.factor is not None and rest.factor <= room.factor:
         # The crowd's cheap requests have lowered the mean cost of a peak that a fault hides.
         room = replace(room, factor=rest.factor, resources=rest.resources)

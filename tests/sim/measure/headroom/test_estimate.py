@@ -93,6 +93,11 @@ def test_a_peak_that_is_shorter_than_a_step_counts_with_a_margin():
     assert room.busy_share == pytest.approx(0.44 * 1.1)
 
 
+def test_the_step_of_a_small_crowd_counts_if_its_requests_are_dear():
+    (room,) = estimate([10, 250, 250], {"a": [9, 1, 1]}, crowd=[5.5] * 20).resources
+    assert (room.busy_share, room.at_s, room.until_s, room.is_estimated) == (0.9, 0, 10, False)
+
+
 def test_a_few_requests_at_once_are_chance_unless_a_crowd_sends_them():
     assert estimate([100] * 3, {"a": [1.1] * 3}, more=[5.5] * 20).resources[0].busy_share == pytest.approx(0.11)
     assert estimate([100] * 3, {"a": [1.1] * 3}, crowd=[5.5] * 20).resources[0].busy_share == pytest.approx(

@@ -61,6 +61,8 @@ def check_sentence(folder, summary, report):
     steps = zip(busy["ends_s"], busy["seconds"][first["name"]], strict=True)
     busy_s = sum(time_s for end_s, time_s in steps if first["at_s"] < end_s <= first["until_s"])
     assert float(share) / 100 == pytest.approx(busy_s / length_s, rel=0.05)
+    if not (folder / "tables/steps.csv").exists():  # a run with only stations has no charts of requests
+        return
     rows = csv.DictReader((folder / "tables/steps.csv").read_text().splitlines())
     column = f"cpu_share.{first['name']}"
     shown = [
