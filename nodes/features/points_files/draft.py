@@ -5,6 +5,7 @@ A draft has fields in Recarga's format, each with its place in the file.
 
 import re
 import unicodedata
+from collections.abc import Collection
 from dataclasses import dataclass, field
 from decimal import ROUND_HALF_UP, Decimal
 
@@ -59,7 +60,7 @@ def rounded_minor_units(price: float | Decimal, currency: str, notes: Notes, abo
     if abs(rounded - scaled) > scaled * _ROUNDING_MAX:
         minor_units(price, currency)  # raises
     if rounded != scaled:
-        notes.add(f"prices are rounded to {minor_digits(currency)} decimals, as {currency} has", about)
+        notes.add_about_value(f"prices are rounded to {minor_digits(currency)} decimals, as {currency} has", about)
     return int(rounded)
 
 
@@ -151,6 +152,8 @@ class Draft:
     tariff_name: str | None = None
     """Name of a tariff that another format gives. Used only if the file has it: earlier versions ignored the name."""
     has_own_price: bool = True
+    with_unit: Collection[str] = ()
+    """Those of ``power`` and ``price`` whose cell states the unit, so that no warning doubts the unit."""
     id_made_from: tuple[object, int] | None = None
     """The station and the point's number, if the file doesn't give the point's id itself."""
 

@@ -9,6 +9,7 @@ from pydantic import AfterValidator, BaseModel, ConfigDict, Field
 from nodes.domain.fields import ADDRESS_CHARS_MAX, Member
 from nodes.domain.ids import is_slug, slug_from
 from nodes.domain.point import SET_BY_NODE, Connector, Location, PointSpec, Terms
+from nodes.features.points_files.context import CSV_ADVICE
 from nodes.features.points_files.draft import DEFAULTS_KEY, Draft
 from nodes.responses.record_models import ModelOf, described, field, or_none
 from nodes.util.documents import Document, Problem
@@ -108,5 +109,6 @@ def read_native(document: Document, problems: list[Problem]) -> list[Draft]:
         if isinstance(entry, dict):
             drafts.append(Draft(document, at, dict(entry)))
         else:
-            problems.append(document.problem(at, f"expected a point, found {found(entry)}"))
+            advice = f"; {CSV_ADVICE}" if isinstance(entry, list) else ""
+            problems.append(document.problem(at, f"expected a point, found {found(entry)}{advice}"))
     return drafts

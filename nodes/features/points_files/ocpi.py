@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from nodes.features.points_files.context import Context, Notes
+from nodes.features.points_files.context import CSV_ADVICE, Context, Notes
 from nodes.features.points_files.draft import SAME_NAMES, Draft, connector_from
 from nodes.features.points_files.ocpi_tariffs import EXPLICIT, TARIFFS_KEY, TariffError, Tariffs, price_of
 from nodes.util.documents import Document, Path, Plain, Problem
@@ -90,7 +90,7 @@ def _locations(document: Document, problems: list[Problem]) -> Iterator[tuple[Pa
         if isinstance(location, dict):
             yield at, location
         else:
-            advice = "; if this is a table's row, save the table as CSV" if isinstance(location, list) else ""
+            advice = f"; {CSV_ADVICE}" if isinstance(location, list) else ""
             problems.append(document.problem(at, f"expected a Location, found {found(location)}{advice}"))
 
 

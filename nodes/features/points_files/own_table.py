@@ -94,12 +94,12 @@ def read_own_table(
         if reader.is_household_socket(row):
             context.notes.add("rows with only a household or industrial socket are left out", table.place(row.line))
             continue
-        reader.note_unknown_cells(row)
         station = reader.station(row)
         station.is_public = skips_invalid_rows
         if skips_invalid_rows and station.faulty:
             context.notes.add(UNUSABLE, f"{table.place(row.line)}: {skipped[-1].message}")
             continue
+        reader.note_unknown_cells(row)
         if not station.name:
             station.name = f"{station.lat}, {station.lon}"
             context.notes.add(_NAMELESS, table.place(row.line))
@@ -151,6 +151,7 @@ _NATIVE = {
 }
 
 
+_UNIT = re.compile(r"[A-Za-z€£$¢]")
 _AMOUNT = re.compile(r"[\d.,' ]+")
 
 
@@ -226,6 +227,7 @@ class _Reader:
             faulty=self._faulty,
             origins=self._origins(row),
             price_text=f"{self._text(row, 'price')} {self._text(row, 'currency')} {self._about_prices}",
+            with_unit=[name for name in ("power", "price") if _UNIT.search(self._text(row, name))],
         )
 
     def _origins(self, row: Row) -> dict[str, Path]:

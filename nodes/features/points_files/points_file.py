@@ -3,7 +3,7 @@
 import hashlib
 import os
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime
@@ -144,6 +144,7 @@ def _read(source: Source, context: Context) -> PointsFile:
     for draft in drafts:
         tariffs.give(draft, defaults)
         draft.fill(defaults)
+    found_ids = {str(draft.fields.get("id")) for draft in drafts}
     drafts = [draft for draft in _without_repeats(drafts, context) if _complete(draft, lacking, context)]
     drafts = _without_few_lacking(drafts, lacking, context)
     entries = _entries(drafts, tariffs, problems, context)
@@ -156,13 +157,16 @@ def _read(source: Source, context: Context) -> PointsFile:
     company = _company(own, problems)
     if problems:
         raise DocumentError(problems)
+    context.notes.forget_values(found_ids - {entry.slug for entry in entries})
     reasons = context.notes.texts() + ([] if source.near is None else ["check near"])
     if not entries and (reasons or isinstance(document, TableDocument)):  # an empty list says that there are none
         raise document.error((), "; ".join(["expected a charging point, found none", *reasons]))
+    with_unit = {(draft.fields.get("id"), name) for draft in drafts for name in draft.with_unit}
+    bare_powers_w = {entry.slug: entry.spec.max_power_w for entry in entries if (entry.slug, "power") not in with_unit}
     unusual = (
-        power_warning({entry.slug: entry.spec.max_power_w for entry in entries}),
-        _connector_warning(entries),
-        _price_warning(entries),
+        power_warning(bare_powers_w),
+        _connector_warning(entries, bare_powers_w),
+        _price_warning(entry for entry in entries if (entry.slug, "price") not in with_unit),
     )
     of_table = document.table.warnings if isinstance(document, TableDocument) else ()
     warnings = [*of_table, *source.column_notes, *context.notes.texts(), *(warning for warning in unusual if warning)]
@@ -263,7 +267,7 @@ def _complete(draft: Draft, lacking: dict[str, list[Draft]], context: Context) -
             continue
         if (value := assumed.get(key)) is not None:
             draft.fields[key] = value
-            context.notes.add(_ASSUMED[key], name)
+            context.notes.add_about_value(_ASSUMED[key], name)
         elif key in draft.missing:
             draft.problems.append(draft.missing[key])
             draft.faulty.add(key)
@@ -363,8 +367,11 @@ _AC_POWER_W_MAX = 50_000
 _DC_POWER_W_MAX = 1_000_000
 
 
-def _connector_warning(entries: Iterable[PointEntry]) -> str | None:
-    """Return a warning if points have more power than their connector can carry, which suggests a wrong unit."""
+def _connector_warning(entries: Iterable[PointEntry], without_unit: Collection[str]) -> str | None:
+    """Return a warning if points have more power than their connector can carry.
+
+    The warning doubts the unit only for the points in ``without_unit``, whose power is a plain number.
+    """
     high = {}
     for entry in entries:
         power_w = entry.spec.max_power_w
@@ -375,7 +382,10 @@ def _connector_warning(entries: Iterable[PointEntry]) -> str | None:
     if not high:
         return None
     names = named(f"{name}: {power}" for name, power in high.items())
-    return f"the power is too high for the connector ({names}); AC gives at most 43 kW, DC 1,000 kW but for MCS; is it in watts?"
+    advice = "check power and connector" if high.keys().isdisjoint(without_unit) else "is it in watts?"
+    return (
+        f"the power is too high for the connector ({names}); AC gives at most 43 kW, DC 1,000 kW but for MCS; {advice}"
+    )
 
 
 _USUAL_PRICE_MAX_MINOR = 1_000
@@ -439,6 +449,8 @@ def _drafts(
     message = f"expected 'points', or the 'features' of GeoJSON, or the 'locations' or 'data' of OCPI{near}"
     if not near and any(lists_in(root)):
         message += _table_advice(document)
+    elif not near:
+        message += "; if the rows of a table are lists, save the table as CSV"
     raise document.error((), message)
 
 

@@ -1,7 +1,7 @@
 """Converts stations from registers and tables, each with one or more charging points, to drafts of points."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from decimal import ROUND_HALF_UP
 
@@ -74,6 +74,8 @@ class Station:
     """The file's full text about the price and its currency, used to tell which dollar ``$`` means."""
     has_own_id: bool = True
     """False if ``id`` is made from the name."""
+    with_unit: Collection[str] = ()
+    """See ``Draft.with_unit``."""
 
 
 def drafts_of(document: Document, station: Station, context: Context) -> Iterator[Draft]:
@@ -123,6 +125,7 @@ def _draft(document: Document, station: Station, plug: Plug, number: int, contex
         draft.give("currency", currency, station.origins.get("currency", station.at))
     draft.usual = {"currency": currency} if currency else {}
     draft.is_public = station.is_public
+    draft.with_unit = station.with_unit
     draft.faulty |= station.faulty
     return draft
 
@@ -132,7 +135,7 @@ def _dollar(draft: Draft, price: Price, text: str, context: Context) -> str:
     currency = dollar_in(text) or (dollar_in(context.currency) if context.is_currency_given else None)
     if currency is None:
         note = "$ is taken for USD; name the currency, such as USD or CAD, in a column currency or in defaults"
-        context.notes.add(note, str(draft.fields.get("id")))
+        context.notes.add_about_value(note, str(draft.fields.get("id")))
     elif currency != "USD":
         cents = (price.amount * 100).to_integral_value(ROUND_HALF_UP)
         draft.former |= {"currency": "USD", "price_per_kwh_minor": int(cents)}

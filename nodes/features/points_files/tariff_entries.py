@@ -177,7 +177,9 @@ class TariffsReader:
         if draft.tariff is None:
             return None if _PRICE in draft.fields else self._default
         if draft.fields.get(_PRICE) == 0:
-            self._context.notes.add("a kWh costs less than the currency's minor unit; is the currency right?", slug)
+            self._context.notes.add_about_value(
+                "a kWh costs less than the currency's minor unit; is the currency right?", slug
+            )
         wanted, data, at = draft.tariff
         draft.former["tariff"] = None
         return self._add_in_place(wanted, data, (draft.document, at), currency, is_foreign=True)

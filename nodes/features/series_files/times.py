@@ -135,7 +135,10 @@ class Times:
                 return [midnight.astimezone(UTC) + int(row.cells[columns[1]]) * self._period]
             return [_rounded(_written(text, self._order))]
         except (ValueError, OverflowError) as error:
-            raise self.table.error(row.line, columns[0], f"{error}; see time_format and time_column") from None
+            advice = (
+                "see time_format and time_column" if text else "fill in the time of each such row, or delete the rows"
+            )
+            raise self.table.error(row.line, columns[0], f"{error}; {advice}") from None
 
     def is_skipped(self, time: datetime) -> bool:
         """Whether a local time is skipped when summer time begins."""

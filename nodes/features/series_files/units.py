@@ -160,7 +160,7 @@ def _ends_in_money(words: list[str]) -> bool:
 
 def _price_unit(parts: list[_Part]) -> Stated:
     """Return the unit of a price, whose money and energy may stand in different parts."""
-    parts = [_Part(_with_cents(words), is_strict) for words, is_strict in parts]
+    parts = [_Part(_with_cents(words, is_strict=is_strict), is_strict) for words, is_strict in parts]
     every_word = [word for part in parts for word in part.words]
     energies = [_POWER_UNITS[word] for word in every_word if word in ("kwh", "mwh")]
     currencies = [word.upper() for word in every_word if word in _CURRENCIES]
@@ -192,11 +192,11 @@ def _price_unit(parts: list[_Part]) -> Stated:
     return Stated(Unit(factor, text, currencies[-1] if currencies else None), doubt)
 
 
-def _with_cents(words: list[str]) -> list[str]:
-    """Replace ``c`` and ``p`` by ``cent`` where the letter means cents or pence: alone, or as in
-    ``price_c_per_kwh``, but not in ``Zone C``.
+def _with_cents(words: list[str], *, is_strict: bool) -> list[str]:
+    """Replace ``c`` and ``p`` by ``cent`` where the letter means cents or pence: alone in brackets or in a unit cell, or as in
+    ``price_c_per_kwh``, but not in ``Zone C``. A column that is just named ``P`` usually has power.
     """
-    if words in (["c"], ["p"]):
+    if is_strict and words in (["c"], ["p"]):
         return ["cent"]
     spelled = list(words)
     for at, word in enumerate(words):

@@ -50,7 +50,8 @@ def find_unit(draft: Draft, value: int) -> None:
         _price_unit(draft, value, Stated(unit, doubt))
         return
     is_labelled_power = any(map(_POWER_LABEL.fullmatch, draft.rows[0].cells))
-    is_power = is_labelled_power or not draft.candidates.words[value].isdisjoint(POWER_WORDS)
+    is_named_power = draft.candidates.is_named(value, "p")
+    is_power = is_labelled_power or is_named_power or not draft.candidates.words[value].isdisjoint(POWER_WORDS)
     best = "kW" if is_power else "kWh"
     is_guess = False
     is_own_watts = draft.candidates.is_named(value, "powerw|w|watts")

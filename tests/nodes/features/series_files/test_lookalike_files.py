@@ -316,3 +316,15 @@ def test_of_several_sheets_the_one_with_times_is_read_or_sheet_chooses(tmp_path)
 def test_several_days_without_dates_are_asked_for_their_dates(read):
     with pytest.raises(DocumentError, match="this time of day; if the rows are several days, add their dates"):
         read("time,kW\n0:00,1\n12:00,2\n0:00,7\n12:00,9\n", LOAD)
+
+
+@pytest.mark.parametrize("quantity", [LOAD, PRICE])
+def test_a_column_that_is_only_named_p_is_asked_for_its_unit(read, quantity):
+    with pytest.raises(UncertainFileError, match="names no unit"):
+        read(quarters("time;P", "{a};{v}"), quantity)
+
+
+def test_rows_without_a_time_are_told_to_be_filled_in_or_deleted(read):
+    rows = "".join(f"{'' if 5 <= hour < 10 else f'2026-06-01 {hour:02}:00'},80\n" for hour in range(24))
+    with pytest.raises(DocumentError, match="fill in the time of each such row, or delete the rows"):
+        read(f"time,price EUR/MWh\n{rows}", PRICE)
