@@ -360,9 +360,11 @@ class Core:
         await self.store.close()
 
     def _on_member_changed(self, node: NodeView) -> None:
-        """Let the circuit breaker try a node that is back, without waiting for the next trial."""
+        """Let the circuit breaker try a node that is back, without waiting for the next trial, and forget a removed node."""
         if node.state is NodeState.ALIVE:
             self.peers.retry_now(node.node_id)
+        elif node.state is NodeState.REMOVED:
+            self.peers.forget(node.node_id)
 
     def _on_store_failed(self, error: StoreError) -> None:
         """Give up the lease, and complete ``failed``, upon which the process stops."""

@@ -31,12 +31,20 @@ def https_context() -> ssl.SSLContext:
     return context
 
 
+def missing_certificate_file() -> str:
+    """Return the path in ``SSL_CERT_FILE`` if there is no such file, which OpenSSL ignores silently; else an empty text."""
+    path = os.environ.get("SSL_CERT_FILE", "")
+    return "" if Path(path).is_file() else path
+
+
 def handshake_failure(error: BaseException) -> str:
     """Return why a handshake has failed, as a clause about the server. aiohttp's errors have the reason as their cause."""
     cause = error.__cause__ or error
     if not isinstance(cause, ssl.SSLCertVerificationError):
         return f"the TLS handshake has failed: {cause}"
     reason = f"its certificate is refused: {cause.verify_message.removesuffix('.')}"
+    if path := missing_certificate_file():
+        return f"{reason}; SSL_CERT_FILE names {path}, but there is no such file"
     if cause.verify_code in _UNKNOWN_AUTHORITY and not os.environ.get("SSL_CERT_FILE"):
         return f"{reason}; to trust an authority of your own, name its certificate in SSL_CERT_FILE"
     return reason

@@ -12,7 +12,10 @@ import pytest
 from nodes.cluster.membership.members import Now
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
+from nodes.errors import PeerUnreachable
+from nodes.requests.actions import ReadSnapshot
 from nodes.requests.claims import PING_PAYLOAD, Claim, PingPayload
+from nodes.requests.request import Request
 from tests.nodes.running import Client, overlook_serving_process
 from tests.support import refusing
 from tests.support.running_nodes import RunningNodes
@@ -74,10 +77,15 @@ async def test_a_node_that_has_left_can_be_removed_and_comes_back(network: Runni
     assert (left["reason"], left["reason_code"]) == ("it has shut down", "FAREWELL")
     assert left["reason_values"] == {"by": None, "probes": None, "indirect": None, "refusal": None}
     assert (await listed(one))["server1"]["reason_code"] == "SELF"
+    for _ in range(Limits().breaker_failures):
+        with pytest.raises(PeerUnreachable):
+            await two.node.peers.ask("server3", refusing.URL, Request("server3", ReadSnapshot("", 10)), 5_000)
+    assert 'recarga_peer_breaker{peer="server3"' in (await two.get("/metrics")).body
     removed = await two.send("DELETE", "/v1/nodes/server3")
     assert (removed.status, removed.body["state"], removed.body["cleared"]) == (200, "REMOVED", False)
     await until(lambda: sees(two, server3=None))
     await until(lambda: sees(one, server3=None))
+    assert 'recarga_peer_breaker{peer="server3"' not in (await two.get("/metrics")).body
     await network.node("server3", two)
     await until(lambda: sees(one, server3="ALIVE"))
 

@@ -7,6 +7,8 @@ import pytest
 from aiohttp import web
 
 from nodes.api.server.tls_listener import mutual_tls_context
+from nodes.clients.errors import ClientError, Unreachable
+from nodes.clients.http_client import HttpClient
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.errors import PeerUnreachable
 from nodes.healthcheck import healthcheck
@@ -114,3 +116,11 @@ async def test_a_server_takes_a_client_certificate_of_the_authority(tmp_path):
         assert await reader.read() == b"welcome"
         writer.close()
         await writer.wait_closed()
+
+
+async def test_a_client_names_a_missing_certificate_file_without_retrying(port, monkeypatch):
+    monkeypatch.setenv("SSL_CERT_FILE", "ca.pme")
+    async with HttpClient([f"https://localhost:{port}"]) as client:
+        with pytest.raises(ClientError, match=r"SSL_CERT_FILE names ca\.pme, but there is no such file") as refusal:
+            await client.ask("GET", "/v1/points")
+    assert not isinstance(refusal.value, Unreachable)
