@@ -19,7 +19,7 @@ from rich.progress import (
 )
 
 from sim.cli.terminal import console, say
-from sim.util.wording import count, duration, milliseconds, numeral
+from sim.util.wording import count, duration, duration_ms, numeral
 
 if TYPE_CHECKING:
     from sim.runs.progress import Progress as RunProgress
@@ -84,6 +84,9 @@ class ProgressDisplay(Display):
             lines = [f"{node_id}: {url}/docs" for node_id, url in progress.urls.items()]
             factor = "in real time" if progress.scale == 1 else f"{numeral(progress.scale)} times as fast as real time"
             lines.append(f"The drivers' clock runs {factor} (time.scale).")
+            if progress.left_s_max >= (progress.left_s or 0) + 1:
+                longest = duration(round(progress.left_s_max))
+                lines.append(f"The run ends when the last vehicle has left, in {longest} at most (time.drain_s).")
             (console() if self._bar is None else self._bar.console).print("\n".join(lines), markup=False)
         speed = None
         if self._lapse is not None and not progress.total_s:
@@ -93,6 +96,10 @@ class ProgressDisplay(Display):
         text = _text(progress, speed)
         if progress.left_s is not None and progress.left_s >= 1:
             text += f", about {duration(round(progress.left_s))} left"
+        elif progress.left_s_max >= 1:
+            text += (
+                f", waiting for the last vehicles, at most {duration(round(progress.left_s_max))} more (time.drain_s)"
+            )
         if self._bar is not None:
             total = progress.total_s or None
             self._bar.update(self._task, description=progress.phase, total=total, completed=progress.civil_s, text=text)
@@ -134,7 +141,7 @@ def _text(progress: RunProgress, speed: float | None) -> str:
     if progress.stations and not progress.vehicles:
         return f"{duration(round(progress.civil_s))}, {progress.stations}"
     if (recent := progress.recent) is not None:
-        p99 = f"p99 {milliseconds(recent.p99_ms)} ms"
+        p99 = f"p99 {duration_ms(recent.p99_ms)}"
         done = f"{progress.departed:,}/{count(progress.vehicles, 'vehicle')} done"
         done = done if progress.vehicles else f"{progress.reserved:,} reserved"
         done += f"; {progress.stations}" if progress.stations else ""

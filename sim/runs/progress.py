@@ -37,6 +37,8 @@ class Progress:
     elapsed_s: float | None = None
     left_s: float | None = None
     """Wall-clock seconds since the first vehicle, and until the planned end, while vehicles drive on real nodes."""
+    left_s_max: float = 0.0
+    """Wall-clock seconds until the remaining vehicles are sent away, which ``time.drain_s`` decides."""
     scale: float = 1.0
     """``time.scale`` of a run on real nodes."""
 

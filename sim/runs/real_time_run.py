@@ -389,6 +389,8 @@ class RealTimeRun:
         progress.total_s = max(self._planned_end_s, progress.civil_s)
         left_s = self._planned_end_s / pacer.scale - progress.elapsed_s
         progress.left_s = 0.0 if client.closing.triggered else max(0.0, left_s)
+        if not client.closing.triggered:
+            progress.left_s_max = max(progress.left_s, self._fleet.end_s / pacer.scale - progress.elapsed_s)
         return progress
 
     async def _watch(self, pacer: Pacer, record: RunRecord, finished: Event, client: FleetClient) -> None:

@@ -5,6 +5,8 @@ from decimal import Decimal
 
 NOTHING = "\N{EN DASH}"
 """Shown in place of a missing figure."""
+LONG_MS = 10_000
+"""Shortest time that is no longer written in milliseconds."""
 
 
 def numeral(value: float, digits: int = 12, *, grouped: bool = True) -> str:
@@ -116,6 +118,13 @@ def duration(seconds: float | None) -> str:
     big, rest = divmod(whole_s, units[at][0])
     small = rest // units[at + 1][0]
     return f"{big} {units[at][1]}" + (f" {small} {units[at + 1][1]}" if small else "")
+
+
+def duration_ms(value_ms: float | None) -> str:
+    """Format a time in milliseconds with a unit: ``7.99 ms``, ``1,234 ms``, and from ten seconds on as a ``duration``."""
+    if value_ms is None:
+        return NOTHING
+    return f"{milliseconds(value_ms)} ms" if value_ms < LONG_MS else duration(value_ms / 1000)
 
 
 def energy(energy_wh: float | None) -> str:

@@ -5,8 +5,8 @@ A Dask worker has threads and sockets, and virtual time forbids both in the whol
 
 import pickle
 import sys
-from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from queue import Empty, SimpleQueue
@@ -19,20 +19,21 @@ from sim.errors import WorkerError
 
 _CHECK_S = 1.0
 """Interval between two checks of the connection while no request ends."""
+_Warn = Callable[[Sequence[str]], None]
 
 
 @contextmanager
-def cluster_pools(engine: str) -> Iterator[tuple[NewPool, int] | None]:
+def cluster_pools(engine: str, warn: _Warn = lambda _: None) -> Iterator[tuple[NewPool, int] | None]:
     """Yield a factory of pools on the cluster of ``--engine``, and its number of threads; None for the local engine.
 
-    Raises ``ClusterError``.
+    ``warn`` is called when the cluster has lost its last worker. Raises ``ClusterError``.
     """
     if engine == LOCAL:
         yield None
         return
     client, threads = connect(engine)
     with closing(client):
-        yield partial(_ClusterPool, client), sum(threads.values())
+        yield partial(_ClusterPool, client, warn), sum(threads.values())
 
 
 class _ClusterPool:
@@ -41,8 +42,10 @@ class _ClusterPool:
     Requests must not name a folder, which would be on another machine.
     """
 
-    def __init__(self, client: Any, program: Program) -> None:
+    def __init__(self, client: Any, warn: _Warn, program: Program) -> None:
         self._client = client
+        self._warn = warn
+        self._has_workers = True
         self._program = program
         self._jobs: dict[Any, object] = {}
         """The job of each of Dask's futures."""
@@ -70,6 +73,7 @@ class _ClusterPool:
             try:
                 future = self._ended.get(timeout=timeout_s or _CHECK_S)
             except Empty:
+                self._check_workers()
                 if timeout_s is not None:
                     return None
             else:
@@ -83,6 +87,14 @@ class _ClusterPool:
         """Withdraw the requests that haven't begun."""
         for future in self._jobs:
             future.release()
+
+    def _check_workers(self) -> None:
+        """Warn once each time that the cluster is left without workers. Dask keeps the requests until a worker joins."""
+        had_workers = self._has_workers
+        with suppress(OSError):  # the scheduler is lost, which the next ``_check_usable`` reports
+            self._has_workers = self._client.status != "running" or bool(self._client.nthreads())
+        if had_workers and not self._has_workers:
+            self._warn(["the cluster has lost its last worker; waiting until a worker joins, or until Ctrl-C"])
 
     def _check_usable(self) -> None:
         if self._is_killed:

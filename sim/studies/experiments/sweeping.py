@@ -124,7 +124,7 @@ class SweepPlan:
         options = self._options(axes, warm_up)
 
         def run(schedule: Schedule) -> Schedule:
-            with cluster_pools(self.engine) as cluster:
+            with cluster_pools(self.engine, warn) as cluster:
                 new_pool, slots = cluster or (LocalPool, self.workers)
                 with display(schedule, slots) as on_progress:
                     try:
