@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import fields, is_dataclass
+from itertools import pairwise
 
 from nodes.domain.calendar import Calendar
 from nodes.domain.charging_rules import CLOSING_READING_MS
@@ -31,6 +32,8 @@ _OF_CATALOG = ("last", "groups", "kept_for", "company", "company_address", "tax_
 
 def changes_by_restart(node: Node, disk: VirtualDisk) -> Iterator[str]:
     """Yield each value that a restart would change. Of the features' own records, only the waiting line is compared."""
+    if any(map(_is_double_booked, node.actor.points())):
+        return  # a node can't start on such a database, and the audit reports the double booking
     now_ms = node.clock.now_ms()
     recovered = disk.recover_copy(now_ms, [waiting.load])
     actor = node.actor
@@ -59,6 +62,10 @@ def changes_by_restart(node: Node, disk: VirtualDisk) -> Iterator[str]:
             # A response that a wrong clock has dated ahead stays in the store beyond its retention, which does no harm.
             if stored is None or stored.created_ms <= now_ms:
                 yield f"a restart would recall the response under the key {key}"
+
+
+def _is_double_booked(point: Point) -> bool:
+    return any(before.end_ms > after.start_ms for before, after in pairwise(point.calendar))
 
 
 def _may_forget_last_session(point: Point, now_ms: int) -> bool:

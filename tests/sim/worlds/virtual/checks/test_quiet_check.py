@@ -61,3 +61,14 @@ def test_each_recovered_field_is_compared_or_has_a_reason():
     others = {field.name for field in (*fields(Recovered), *fields(NodeContext))}
     others |= {field.name for field in fields(Point) if not field.compare}
     assert others - compared_by_name <= MAY_DIFFER.keys()
+
+
+def test_a_double_booking_that_is_still_in_force_is_left_to_the_audit():
+    racing = {
+        "time": {"duration_s": 5, "drain_s": 0},
+        "network": {"nodes": 1, "points_per_node": 1, "strategy": "none"},
+        "fleet": {"vehicles": 0, "crowds": [{"drivers": 5, "at_s": 1, "cancels": False}]},
+    }
+    outcome = play(Task(1, SCENARIO | racing, swarm=False))
+    assert outcome.mistake is None
+    assert outcome.violations[0].promise == "P1"
