@@ -44,6 +44,10 @@ def curl_lines(violation: Violation, wait_s: float) -> list[str]:
             if point.most_holders() or violation.check is Check.REPEATED:
                 lines.append(f"# The run has used up the point {point.name!r}. Reset the server's data first.")
             continue
+        if point.creation.last.method == OWN_PROTOCOL and point.name not in str(point.id):
+            variables[str(point.id)] = f"POINT{number}"
+            lines.append(f"POINT{number}={shlex.quote(str(point.id))}  # the run has used up this id; write a new one")
+            continue
         variables[point.name] = f"POINT{number}"
         lines.append(f"POINT{number}=recarga-$(date +%s)-$$-$RANDOM-{number}")
         creation = _command(point.creation, variables)
