@@ -13,7 +13,7 @@ _UNTOLD_SHOWN = 5
 def explain(
     run_dir: Annotated[Path, typer.Argument(help="The folder of a run, as `recarga run` writes it.")],
     wanted_id: Annotated[
-        str, typer.Argument(metavar="ID", help="The id of a reservation or a driver, or the key of a request.")
+        str, typer.Argument(metavar="ID", help="The id of a reservation, a driver or a point, or the key of a request.")
     ],
 ) -> None:
     """Follow a request from the driver to the other nodes' views, and draw its way in explain.html."""

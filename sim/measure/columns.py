@@ -152,6 +152,8 @@ NO_COMPLETION = "no-completion"
 """The error of a request without a completion in the history."""
 TIMEOUTS = frozenset({"timeout", "owner-timeout"})
 """Errors that mean a timeout."""
+TOO_MANY = ("point-busy", "node-busy", "too-many-requests")
+"""Errors with which a node turns a request away because it has too many."""
 BOOKINGS = ("reserve", "trip")
 """Kinds of request that reserve: a window at a point, or windows for all stops of a trip."""
 _NOT_DONE = -1

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 import orjson
 
 from sim.measure.columns import Outcome
-from sim.measure.drivers.vehicle_outcomes import GOT_ONE, LOOKED, SERVED
+from sim.measure.drivers.vehicle_outcomes import GOT_ONE, LOOKED, SERVED, waiting_time_s
 from sim.measure.load_samples import arrivals_end_s
 from sim.measure.node_record import Usage
 from sim.measure.propagation.lags import Propagation
@@ -109,7 +109,7 @@ def observe(
         label = ("visit", f"class.{line['class']}")
         unserved.append((at, vehicle, float(visit["fate"] not in GOT_ONE), label))
         if visit["fate"] == SERVED:
-            charger_waits.append((at, vehicle, max(0, visit["waited_s"]), label))
+            charger_waits.append((at, vehicle, waiting_time_s(visit), label))
             got_share = visit["energy_wh"] / visit["wanted_wh"] if visit.get("wanted_wh") else 1
             missed_energy.append((at, vehicle, 100 * max(0, 1 - got_share), label))
     load_s = scenario.time.duration_s / recording.begin.scale

@@ -209,6 +209,8 @@ class Recorder:
         self._has_takeovers = False
         self._booked_ms: dict[int, int] = {}
         """When each vehicle without an outcome got its booking, in civil time."""
+        self._last_errors: dict[int, str] = {}
+        """The error of the last response to each vehicle without an outcome; empty if the request was accepted."""
 
     def take(self, line: Json) -> None:
         """Process the next line."""
@@ -223,7 +225,8 @@ class Recorder:
         elif process != "run":
             self._take_request(line)
         elif line["f"] == "fate":
-            recording.vehicle_outcomes.add(line.get("class", ""), line["value"], line.get("civil_ms"))
+            last_error = self._last_errors.pop(line.get("vehicle", -1), "")
+            recording.vehicle_outcomes.add(line.get("class", ""), line["value"], line.get("civil_ms"), last_error)
             recording.point_waits.take(line, recording.civil_ms(line["time_ns"]))
             self._take_absence(line)
         elif line["f"] == "restart":
@@ -292,6 +295,7 @@ class Recorder:
         way = line.get("way_us")
         operations.complete(sent, outcome, line.get("error", ""), line["time_ns"], None if way is None else tuple(way))
         self._await_retry(sent, invoked, outcome)
+        self._last_errors[line.get("vehicle", -1)] = line.get("error", "")
         if self.recording.begin.has_nodes:
             self.recording.faults.symptoms.take(invoked["time_ns"] / 1e9, line, is_decided=outcome not in _UNDECIDED)
         if f in ("reserve", "start") and outcome not in _UNDECIDED:

@@ -10,6 +10,7 @@ from sim.measure.columns import Operations, Outcome, Tally
 from sim.measure.latency import ALL
 from sim.measure.recording import Recording
 from sim.measure.request_table import CROWD, grouped, last_attempts
+from sim.measure.slow_nodes import SlowNode, slow_nodes
 from sim.measure.throughput import RequestTimes, chart_step_s, counted_rows
 from sim.measure.timeline import LatencyOverTime, latency_by_period
 from sim.scenario.limits.terms import ROUTES
@@ -117,10 +118,12 @@ class Requests:
     """The medians of accepted ``changes`` and of ``reads``, without crowds, trips, and nodes with few requests."""
     thirds: list[Third] = field(default_factory=list)
     """The medians of ``owner_medians`` in five overlapping thirds of the load."""
+    slow_nodes: list[SlowNode] = field(default_factory=list)
+    """The nodes that were slow or failed for several steps of the load; empty in files of older versions."""
 
 
-def request_figures(recording: Recording, load_s: float, shortest_fault_s: float) -> Requests:
-    """Return the figures of a run whose load lasted ``load_s``."""
+def request_figures(recording: Recording, load_s: float, shortest_fault_s: float, grid_step_s: int) -> Requests:
+    """Return the figures of a run whose load lasted ``load_s``. ``grid_step_s`` is the step of the chart of rates."""
     operations = recording.operations
     sent_until_s = RequestTimes(operations, "offered").end_s(load_s)
     span_s = RequestTimes(operations, "goodput").end_s(load_s)
@@ -159,6 +162,7 @@ def request_figures(recording: Recording, load_s: float, shortest_fault_s: float
             Third(from_s, until_s, _owner_medians(operations, comparable, from_s, until_s, _THIRD_REQUESTS_MIN))
             for from_s, until_s in ((sixth * load_s / 6, (sixth + 2) * load_s / 6) for sixth in range(5))
         ],
+        slow_nodes=slow_nodes(operations, load_s, grid_step_s),
     )
 
 

@@ -3,7 +3,7 @@
 from sim.measure.actors import SharedSuspicion
 from sim.report.model import Report
 from sim.report.text_table import Table
-from sim.report.wording import NOTHING, count, duration, listed, milliseconds, whole
+from sim.report.wording import NOTHING, count, duration, duration_ms, listed, whole
 
 _SUSPICIONS_MAX = 12
 _OBSERVERS_MAX = 6
@@ -19,7 +19,7 @@ def mailbox_table(report: Report) -> Table:
             *map(whole, (mailbox.messages, mailbox.refused, mailbox.turned_away)),
             *map(whole, (mailbox.longest_line, mailbox.greatest_length)),
             _time(mailbox.waited_s) if report.has_waits else NOTHING,
-            f"{milliseconds(mailbox.longest_wait_ms)} ms" if report.has_waits else NOTHING,
+            duration_ms(mailbox.longest_wait_ms) if report.has_waits else NOTHING,
         ]
         for mailbox in ([] if report.actors is None else report.actors.mailboxes)
         if mailbox.longest_wait_ms >= _WAIT_MS_MIN or (mailbox.greatest_length or 0) > 1
@@ -47,7 +47,7 @@ def suspicion_words(report: Report, suspicion: SharedSuspicion) -> str:
 
 
 def _time(seconds: float) -> str:
-    return duration(seconds) if seconds >= 1 else f"{milliseconds(1000 * seconds)} ms"
+    return duration(seconds) if seconds >= 1 else duration_ms(1000 * seconds)
 
 
 def _observers(suspicion: SharedSuspicion) -> str:

@@ -23,9 +23,9 @@ from sim.report.verdict import NOT_REACHED, NOT_TESTED, PROMISES, Promise, faile
 from sim.report.wording import (
     count,
     duration,
+    duration_ms,
     listed,
     meaning_of,
-    milliseconds,
     moment,
     request_name,
     share,
@@ -35,11 +35,14 @@ from sim.report.wording import (
 
 NO_PROMISE_CHECKED = "Another central system's bills aren't visible, so no promise was checked."
 UNANSWERED = "unanswered"
-"""The part of the outcome ``gave_up`` that is due to the nodes."""
+"""The part of the outcome ``gave_up`` that is due to nodes that gave no decision."""
+TURNED_AWAY = "turned_away"
+"""The part of the outcome ``gave_up`` that is due to nodes that responded, but were too busy."""
 OUTCOMES: Mapping[str, str] = {
     "served": "charged",
     "gave_up": "found no charger in time",
     UNANSWERED: "gave up because no node answered",
+    TURNED_AWAY: "gave up because a busy node turned them away",
     "refused_at_start": "had a reservation and could not plug in",
     "not_allowed": "were refused by the points' terms",
     "too_expensive": "found the price too high",
@@ -79,9 +82,10 @@ def outcome_words(name: str) -> str:
 
 
 def outcomes_by_cause(report: Report) -> dict[str, int]:
-    """Return the number of drivers by outcome. Drivers who gave up because no node answered are counted separately."""
-    unanswered = Counter({UNANSWERED: report.drivers.unanswered})
-    return Counter(report.drivers.outcomes) - Counter({GAVE_UP: report.drivers.unanswered}) + unanswered
+    """Return the number of drivers by outcome. Drivers who gave up because of the nodes are counted separately."""
+    drivers = report.drivers
+    of_nodes = Counter({UNANSWERED: drivers.unanswered - drivers.turned_away, TURNED_AWAY: drivers.turned_away})
+    return Counter(drivers.outcomes) - Counter({GAVE_UP: drivers.unanswered}) + of_nodes
 
 
 def unserved_words(report: Report) -> str:
@@ -162,7 +166,8 @@ def _when(report: Report, slot: Slot) -> str:
         return ""
     period = _period(report, slot.from_ms, slot.until_ms if report.run.has_times_of_day else min(slot.until_ms, end_ms))
     if slot.unserved:
-        return f"Chargers were scarcest {period}, when {slot.served:,} of {count(slot.vehicles, 'arriving driver')} got one."
+        arrivals = count(slot.vehicles + slot.barred, "arriving driver")
+        return f"Chargers were scarcest {period}, when {slot.vehicles - slot.unserved:,} of {arrivals} got one."
     all_did = "All drivers who wanted to charge did. " if report.drivers.outcomes.keys() <= set(GOT_ONE) else ""
     wait = wait_words(slot.waiting_p95_s)
     if wait == wait_words(0):
@@ -279,7 +284,7 @@ def server_figures(report: Report) -> list[Figure]:
         kind = request_name(report.main_booking) if report.main_booking in report.latency_ms else "all kinds"
         errors = ", with errors" if total.errors else ""
         simulated = ", simulated" if report.run.is_virtual else ""
-        found.append(Figure(f"{milliseconds(pair.from_intended.p99)} ms", name, f"{kind}{errors}{simulated}"))
+        found.append(Figure(duration_ms(pair.from_intended.p99), name, f"{kind}{errors}{simulated}"))
     if recovery := longest_recovery(report):
         found.append(recovery)
     return found

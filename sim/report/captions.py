@@ -18,9 +18,9 @@ from sim.report.wording import (
     count,
     decimal,
     duration,
+    duration_ms,
     energy,
     figure,
-    milliseconds,
     money,
     request_name,
     share,
@@ -94,7 +94,7 @@ def latency_caption(report: Report) -> str:
     pair = report.latency_ms[name][ALL]
     taken = {"p50": pair.from_intended.p50, "p99": pair.from_intended.p99, "max": pair.from_intended.max}
     figures = [
-        f"{percentile} {milliseconds(ms)} ms"
+        f"{percentile} {duration_ms(ms)}"
         for percentile, ms in taken.items()
         if percentile != "p99" or pair.count >= 100
     ]
@@ -274,7 +274,7 @@ def fairness_words(report: Report) -> str:
 def queues_caption(report: Report) -> str:
     """Title the waiting times in mailboxes."""
     slowest = max(report.queues.nodes, key=lambda queue: queue.p99_ms, default=None)
-    figures = [f"p99 {milliseconds(slowest.p99_ms)} ms at {slowest.node}"] if slowest and report.has_waits else []
+    figures = [f"p99 {duration_ms(slowest.p99_ms)} at {slowest.node}"] if slowest and report.has_waits else []
     return _title("Waiting time before and in mailboxes", *figures)
 
 
@@ -283,7 +283,7 @@ def percentiles_caption(report: Report) -> str:
     assert report.latency_over_time is not None
     highest_ms = max(column.p99_ms for column in report.latency_over_time.columns)
     kind = request_name(report.latency_over_time.kind)
-    return _title("Latency over time", kind, f"highest p99 {milliseconds(highest_ms)} ms")
+    return _title("Latency over time", kind, f"highest p99 {duration_ms(highest_ms)}")
 
 
 def heatmap_caption(report: Report) -> str:
@@ -291,7 +291,7 @@ def heatmap_caption(report: Report) -> str:
     assert report.heatmap is not None
     kind = report.heatmap.kind
     slowest_ms = report.latency_ms[kind][ALL].from_intended.max
-    return _title(f"Heatmap of the latency of {request_name(kind)} requests", f"max {milliseconds(slowest_ms)} ms")
+    return _title(f"Heatmap of the latency of {request_name(kind)} requests", f"max {duration_ms(slowest_ms)}")
 
 
 def ways_caption(report: Report) -> str:
@@ -310,7 +310,7 @@ def way_length(way: WaySpread) -> float:
 def slowest_caption(report: Report) -> str:
     """Title the slowest requests."""
     slow = report.slowest[0]
-    return _title("Slowest requests", f"{request_name(slow.kind)} at {slow.node}", f"{milliseconds(slow.took_ms)} ms")
+    return _title("Slowest requests", f"{request_name(slow.kind)} at {slow.node}", duration_ms(slow.took_ms))
 
 
 def stalest_words(fault: Fault) -> str:

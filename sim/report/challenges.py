@@ -50,7 +50,7 @@ _WITHOUT = {
     "released no-show": "no unused reservation ran out",
     "session": "no vehicle charged",
     "surge": "no node was overloaded",
-    "rejection": "no node turned a request away as too many",
+    "rejection": "no request found a queue full",
     "lost connection": "no station lost its connection",
     "limited site": "no site had to limit its power",
     "lie": "no partner lied",
@@ -136,7 +136,7 @@ def _durability(report: Report, operations: Operations) -> Challenge:
     """Return the challenge of P2: the changes whose responses were compared with the disk, or else the crashes that count."""
     if (changes := report.run.figures.get("acknowledged_change")) is not None:
         return Challenge("acknowledged change", changes, "fleet.vehicles")
-    kills = [fault for fault in report.faults if fault.kind in _KILLS]
+    kills = [fault for fault in report.faults if fault.kind in _KILLS and not fault.is_graceful]
     if not kills:
         return Challenge("crash", _injected_kills(report), "faults")
     count = _injected_kills(report) + sum(_hits_a_change(kill, operations) for kill in kills)

@@ -14,7 +14,7 @@ from sim.measure.run_metadata import FAIL, PASS, VIRTUAL
 from sim.report.model import Note, Report
 from sim.report.run_files import RunFiles
 from sim.report.text_table import Table
-from sim.report.wording import NOTHING, count, milliseconds, whole
+from sim.report.wording import count, duration_ms, whole
 from sim.util.wording import numeral
 
 COLUMNS = ("Crowd", "Played", "Sent in", "Won", "Lost", "Too many", "No answer", "p50", "p99")
@@ -32,7 +32,7 @@ def row(entry: CrowdFigures) -> list[str]:
     is_random = entry.key == RANDOM
     name = "random" if is_random else entry.key.removeprefix("fleet.")
     times_ms = entry.sending_ms, entry.p50_ms, entry.p99_ms
-    sending, *latencies = (NOTHING if ms is None else f"{milliseconds(ms)} ms" for ms in times_ms)
+    sending, *latencies = map(duration_ms, times_ms)
     asked = f"about {numeral(entry.asked, 2)}" if is_random else f"{entry.asked:,.0f}"
     return [
         f"{name}: {count(entry.drivers, 'driver')}",

@@ -10,7 +10,7 @@ from sim.report.captions import first_faults
 from sim.report.model import Report
 from sim.report.site_power.power import peak_words
 from sim.report.verdict import NOT_TESTED
-from sim.report.wording import count, energy, milliseconds, request_name, share
+from sim.report.wording import count, duration_ms, energy, request_name, share
 
 
 def drivers(report: Report) -> str:
@@ -52,8 +52,8 @@ def latency(report: Report) -> str:
         return "no data"
     kind = report.main_booking if report.main_booking in report.latency_ms else next(iter(report.latency_ms))
     pair = report.latency_ms[kind][ALL]
-    tail = f"{'max' if pair.count < 100 else 'p99'} {milliseconds(pair.from_intended.p99)} ms"
-    return f"{request_name(kind)}: p50 {milliseconds(pair.from_intended.p50)} ms, {tail}"
+    tail = f"{'max' if pair.count < 100 else 'p99'} {duration_ms(pair.from_intended.p99)}"
+    return f"{request_name(kind)}: p50 {duration_ms(pair.from_intended.p50)}, {tail}"
 
 
 def faults(report: Report) -> str:

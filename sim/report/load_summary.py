@@ -1,7 +1,7 @@
 """The parts of a load report as text, which the page, the terminal and ``summary.md`` share."""
 
 from collections import Counter, defaultdict
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import astuple
 
 from sim.measure.columns import Outcome
@@ -20,19 +20,39 @@ from sim.report.wording import (
     NOTHING,
     count,
     duration,
+    duration_ms,
     figure,
     listed,
-    milliseconds,
     request_name,
     share,
     staleness,
     whole,
+)
+from sim.scenario.limits.of_sites import OF_GROUPS
+from sim.scenario.limits.parser import parse_limit
+from sim.scenario.limits.terms import (
+    COUNTS,
+    HEADROOM,
+    MAILBOX_LENGTH,
+    MQTT_MESSAGES,
+    OF_REQUESTS,
+    OF_STATIONS,
+    OF_USAGE,
 )
 from sim.util.wording import numeral
 
 _ROWS_MAX = 12
 """Maximum number of nodes and of faults in a summary. The page's closed sections have the others."""
 _OF_REQUESTS = ("Count", "Rate", "Accepted", "Refused", "Errors", "p50", "p95", "p99", "Max")
+_EVIDENCE = {
+    **dict.fromkeys((*OF_REQUESTS, *OF_USAGE, HEADROOM, MAILBOX_LENGTH, MQTT_MESSAGES), "charts"),
+    **dict.fromkeys(COUNTS, "requests"),
+    **dict.fromkeys(OF_GROUPS, "drivers"),
+    **dict.fromkeys(OF_STATIONS, "stations"),
+    "staleness_ms": "contention",
+    "recovery_s": "faults",
+}
+"""The part of the page that shows a limit's figure, by the figure's name."""
 
 
 def verdict_sentences(report: Report) -> list[str]:
@@ -72,13 +92,15 @@ def key_figures(report: Report) -> list[Figure]:
         return []
     total = report.requests.total
     outcomes = total.outcomes
-    of_which = f"decided requests; {_ms(total.p99_ms)} with errors" if outcomes.errors else "all requests"
+    of_which = f"decided requests; {duration_ms(total.p99_ms)} with errors" if outcomes.errors else "all requests"
     double_bookings = report.promises["P1"].double_bookings
     clock = "" if report.run.scale == 1 else " in real time"
     return [
         Figure(figure(total.per_s), "requests a second", f"mean{clock}; peak {report.throughput.sent.peak.count:,}/s"),
         Figure(
-            _ms(total.decided.p99_ms), "p99 latency", f"{of_which}, simulated" if report.run.is_virtual else of_which
+            duration_ms(total.decided.p99_ms),
+            "p99 latency",
+            f"{of_which}, simulated" if report.run.is_virtual else of_which,
         ),
         Figure(
             share(outcomes.errors, outcomes.offered),
@@ -112,6 +134,17 @@ def limit_note(limit: LimitVerdict) -> str:
     return "; ".join(filter(None, (implied, limit.note)))
 
 
+def evidence_ids(report: Report, sections: Collection[str]) -> dict[str, str]:
+    """Return for each failed limit the id of the page's part that shows its figure. ``sections`` are the page's sections."""
+    present = {*sections, "charts", *(["requests"] if report.requests else [])}
+    found = {}
+    for limit in report.slo:
+        if limit.result == FAIL:
+            wanted = (_EVIDENCE.get(figure.name) for figure in parse_limit(limit.limit).figures)
+            found[limit.limit] = next((part for part in wanted if part and part in present), "verdicts")
+    return found
+
+
 def limit_table(report: Report) -> Table:
     """Return every limit with its measured value and any note, the failed ones first, and the user's own checks."""
     rows = [[limit.limit, limit_result(limit), measured_value(limit), limit_note(limit)] for limit in report.slo]
@@ -143,7 +176,7 @@ def request_table(title: str, subject: str, groups: Mapping[str, RequestFigures]
     rows = [_request_row(name, figures) for name, figures in groups.items()]
     if not any(figures.outcomes.errors for figures in groups.values()):
         return Table(title, [subject, *_OF_REQUESTS], rows)
-    rows = [[*row, _ms(figures.p99_ms)] for row, figures in zip(rows, groups.values(), strict=True)]
+    rows = [[*row, duration_ms(figures.p99_ms)] for row, figures in zip(rows, groups.values(), strict=True)]
     return Table(title, [subject, *_OF_REQUESTS, "p99 with errors"], rows)
 
 
@@ -151,14 +184,14 @@ def _request_row(name: str, figures: RequestFigures) -> list[str]:
     outcomes = figures.outcomes
     counts = map(whole, (outcomes.accepted, outcomes.refused, outcomes.errors))
     rate = f"{figure(figures.per_s)}/s" if figures.per_s else NOTHING  # such requests all came after the arrivals
-    return [name, whole(outcomes.offered), rate, *counts, *map(_ms, astuple(figures.decided))]
+    return [name, whole(outcomes.offered), rate, *counts, *map(duration_ms, astuple(figures.decided))]
 
 
 def whole_wait_table(report: Report) -> Table:
     """Return how long drivers waited across their retries; no rows if nothing was retried."""
     waits = {} if report.requests is None else report.requests.whole_waits
     rows = [
-        [request_name(kind), whole(wait.requests), whole(wait.retried), *map(_ms, astuple(wait.latency))]
+        [request_name(kind), whole(wait.requests), whole(wait.retried), *map(duration_ms, astuple(wait.latency))]
         for kind, wait in waits.items()
     ]
     return Table("Whole wait across retries", ["Wait across retries", "Count", "Retried", *_OF_REQUESTS[-4:]], rows)
@@ -262,7 +295,3 @@ def users_words(report: Report) -> str:
         f"{count(report.run.users, 'user')} made {count(report.run.vehicles, 'visit')}, one after another. Such users slow "
         "down with the server, so that latencies look better than at a fixed rate."
     )
-
-
-def _ms(value: float | None) -> str:
-    return NOTHING if value is None else f"{milliseconds(value)} ms"

@@ -112,7 +112,9 @@ class _Trace:
         value = line.get("value") or {}
         at_us = line["time_ns"] // 1000
         if line["process"] == "nemesis":
-            name = f"{named(line['f'], line.get('node'))}: {value.get('state')}"
+            name = (
+                f"{named(line['f'], line.get('node'), is_graceful=bool(value.get('graceful')))}: {value.get('state')}"
+            )
             self._slice("run", "faults", name, at_us, at_us, {"args": value})
         elif line["f"] == "fate":
             self._slice(

@@ -1,23 +1,49 @@
 """Latency and errors by class, by the node that was asked, by the point's owner and by route, and which node is slow or fails."""
 
-from collections.abc import Iterator, Mapping
-from dataclasses import replace
-from statistics import median, median_low
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
 
+from sim.measure.conclusion import Conclusion
 from sim.measure.request_figures import RequestFigures, Requests
+from sim.measure.slow_nodes import SlowNode
 from sim.report.load_summary import request_table
 from sim.report.model import Report
 from sim.report.text_table import Table
-from sim.report.wording import duration, milliseconds, share
+from sim.report.wording import count, duration, duration_ms, share
 
 _ROWS_MAX = 12
 _SLOW_NODES_MAX = 3
 _REQUESTS_MIN = 30
 """Number of requests below which a node's share of errors may be luck."""
 _FACTOR = 3
-_MARGIN_MS = 5
 _ERROR_SHARE_MIN = 0.01
-"""A node stands out if its figure is ``_FACTOR`` times the other nodes' median, and beyond these two amounts."""
+"""A node stands out if its share of errors is ``_FACTOR`` times that of the other requests, and above this share."""
+
+
+@dataclass(frozen=True, slots=True)
+class FailingNode(Conclusion):
+    """A node whose requests got no decision far more often than all other requests, in the whole run."""
+
+    node: str
+    relation: str
+    """The words that follow "requests", and say which requests are the node's."""
+    requests: int
+    errors: int
+    other_requests: int
+    other_errors: int
+
+    @property
+    def excess(self) -> float:
+        """By how much the node's share of errors exceeds the share of the other requests."""
+        return self.errors / self.requests - self.other_errors / self.other_requests
+
+    @property
+    def words(self) -> str:
+        """The sentence about the node."""
+        return (
+            f"In the whole run, {share(self.errors, self.requests)} of the {self.requests:,} requests {self.relation} got no "
+            f"decision, against {share(self.other_errors, self.other_requests)} of the other requests."
+        )
 
 
 def group_table(report: Report) -> Table:
@@ -37,48 +63,24 @@ def outlier_words(report: Report) -> str:
     """Return sentences about the slow nodes, and about the node with far more errors than the others; empty if none is."""
     if report.requests is None:
         return ""
-    sentences = list(slow_nodes(report.requests).values())[:_SLOW_NODES_MAX]
-    if errors := max(_error_outliers(report.requests), default=None):
-        sentences.append(errors[-1])
+    slow = report.requests.slow_nodes[:_SLOW_NODES_MAX]
+    sentences = list(map(_slow_words, slow))
+    failing = max(_failing_nodes(report.requests), key=lambda failing: failing.excess, default=None)
+    if failing is not None and not any(named.node == failing.node and named.errors for named in slow):
+        sentences.append(failing.words)
     return " ".join(sentences)
 
 
-def slow_nodes(requests: Requests) -> dict[str, str]:
-    """Return the nodes whose local requests took far longer than the other nodes' did, each with its sentences.
-
-    A node that wasn't slow in the whole run is named with the first third of the load in which it was.
-    """
-    found: dict[str, str] = {}
-    periods = {"": requests.owner_medians}
-    for third in requests.thirds:
-        periods[f" from {duration(third.from_s)} to {duration(third.until_s)}"] = third.owner_medians
-    for when, by_kind in periods.items():
-        for what, medians in by_kind.items():
-            for node_id, usual_ms in _slow_owners(medians.local_ms):
-                local_ms = medians.local_ms[node_id]
-                found.setdefault(
-                    node_id,
-                    f"{node_id} {'was' if when else 'is'} slow{when}: its local {what} took {milliseconds(local_ms)} ms in "
-                    f"the median, against {milliseconds(usual_ms)} ms at the other nodes."
-                    + _forwarded_words(medians.forwarded_ms.get(node_id), local_ms, usual_ms),
-                )
-    return found
-
-
-def _slow_owners(medians_ms: Mapping[str, float]) -> Iterator[tuple[str, float]]:
-    """Yield the nodes whose median stands out, the slowest first, each with the usual median of the other nodes."""
-    for node_id, own_ms in sorted(medians_ms.items(), key=lambda item: -item[1]):
-        usual_ms = median_low([other_ms for other, other_ms in medians_ms.items() if other != node_id] or [own_ms])
-        if own_ms > max(_FACTOR * usual_ms, usual_ms + _MARGIN_MS):
-            yield node_id, usual_ms
-
-
-def _forwarded_words(forwarded_ms: float | None, local_ms: float, usual_ms: float) -> str:
-    """Return whether the requests forwarded to a slow node were nearer to its latency than to the usual latency."""
-    if forwarded_ms is None:
-        return ""
-    effect = "suffered too" if forwarded_ms > (local_ms + usual_ms) / 2 else "suffered less"
-    return f" Requests that were forwarded to it {effect}, with {milliseconds(forwarded_ms)} ms."
+def _slow_words(slow: SlowNode) -> str:
+    period = f"from {duration(slow.from_s)} to {duration(slow.until_s)}"
+    requests = f"its {slow.requests:,} local {slow.kind}"
+    usual = f"{duration_ms(slow.usual_ms)} at {slow.usual_node}"
+    if slow.median_ms is None:
+        return (
+            f"{slow.node} failed {period}: {slow.errors:,} of {requests} got no decision, while the median was {usual}."
+        )
+    errors = f", with {count(slow.errors, 'error')} ranked slowest" if slow.errors else ""
+    return f"{slow.node} was slow {period}: {requests} took {duration_ms(slow.median_ms)} in the median{errors}, against {usual}."
 
 
 def _groups(report: Report) -> Iterator[tuple[str, dict[str, RequestFigures]]]:
@@ -95,16 +97,18 @@ def _groups(report: Report) -> Iterator[tuple[str, dict[str, RequestFigures]]]:
         yield "By route", dict(requests.by_route) | reserving
 
 
-def _error_outliers(requests: Requests) -> Iterator[tuple[float, str]]:
-    """Yield the excess of errors and a sentence, for each node with far more errors than the others."""
-    for relation, groups in (("sent to", requests.by_node), ("for the points of", requests.by_owner)):
-        large = {name: figures for name, figures in groups.items() if figures.outcomes.offered >= _REQUESTS_MIN}
-        for node_id, figures in large.items() if len(large) > 1 else ():
-            usual_share = median(_error_share(large[other]) for other in large if other != node_id)
-            if _error_share(figures) > max(_ERROR_SHARE_MIN, _FACTOR * usual_share):
-                errors = share(figures.outcomes.errors, figures.outcomes.offered)
-                sentence = f"Errors were most frequent among the requests {relation} {node_id}: {errors}."
-                yield _error_share(figures) - usual_share, sentence
+def _failing_nodes(requests: Requests) -> Iterator[FailingNode]:
+    """Yield each node with far more errors than the other requests had, as the node that was asked and as the owner."""
+    total = requests.total.outcomes
+    for relation, groups in (("sent to {}", requests.by_node), ("that {} had to decide", requests.by_owner)):
+        for node_id, figures in groups.items():
+            own = figures.outcomes
+            others = total.offered - own.offered
+            other_errors = total.errors - own.errors
+            if min(own.offered, others) < _REQUESTS_MIN:
+                continue
+            if _error_share(figures) > max(_ERROR_SHARE_MIN, _FACTOR * other_errors / others):
+                yield FailingNode(node_id, relation.format(node_id), own.offered, own.errors, others, other_errors)
 
 
 def _error_share(figures: RequestFigures) -> float:

@@ -21,7 +21,7 @@ from sim.report.figures.canvas import (
     time_step_s,
 )
 from sim.report.model import Note
-from sim.util.wording import count, duration, energy, listed, milliseconds, numeral, sentence, share
+from sim.util.wording import count, duration, duration_ms, energy, listed, numeral, sentence, share
 
 _REASONS_NAMED = 3
 _LEFT = 52.0
@@ -49,7 +49,7 @@ def slowest(load: StationLoad) -> OcppAction | None:
 def calls_words(load: StationLoad) -> str:
     """Return the number of calls and errors, and the slowest action."""
     action = slowest(load)
-    worst = "" if action is None else f"; the slowest action was {action.action}, p99 {milliseconds(action.p99_ms)} ms"
+    worst = "" if action is None else f"; the slowest action was {action.action}, p99 {duration_ms(action.p99_ms)}"
     return f"{count(load.calls, 'OCPP call')}, {count(load.errors, 'error')}{worst}"
 
 

@@ -8,7 +8,7 @@ from nodes.domain.ids import owner_of
 from sim.measure.contention.exchanges import Exchange
 from sim.measure.contention.races import JournalEvent
 from sim.report.diagram import Diagram, Draft, Lane, Step
-from sim.report.wording import count, milliseconds
+from sim.report.wording import count, duration_ms
 
 
 class _Stop(NamedTuple):
@@ -28,8 +28,8 @@ def trip_diagram(trip: Exchange, events: Sequence[JournalEvent]) -> Diagram:
     summary = (
         f"First every owner holds its stop's window, on disk. Then one commit at the coordinator, {trip.decider}, decides "
         "for all stops. The driver doesn't wait until the owners are told. "
-        f"The coordinator waited {milliseconds(trip.write_ns / 1e6)} ms for its own points and disk; "
-        f"{milliseconds(trip.forward_ns / 1e6)} ms were spent with other nodes."
+        f"The coordinator waited {duration_ms(trip.write_ns / 1e6)} for its own points and disk; "
+        f"{duration_ms(trip.forward_ns / 1e6)} were spent with other nodes."
     )
     return trip_draft(trip, events).finish("trip", f"A trip with {stops} is {result} in two phases", summary)
 

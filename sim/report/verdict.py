@@ -9,14 +9,15 @@ import orjson
 from pydantic import BaseModel, ConfigDict, computed_field
 
 from sim.measure.columns import Tally
+from sim.measure.conclusion import Conclusion
 from sim.measure.drivers.vehicle_outcomes import Service
 from sim.measure.limits.judging import NEVER, UNJUDGED, LimitResult, LimitVerdict
 from sim.measure.run_metadata import FAIL, NO_DATA, PASS
-from sim.report.wording import count, duration, figure, listed, sentence, share, wait_words
+from sim.report.wording import count, duration, duration_ms, figure, listed, sentence, share, wait_words
 from sim.scenario.limits.parser import parse_limit
 from sim.scenario.limits.terms import Number
 from sim.scenario.limits.units import compares_shares, shown_unit
-from sim.util.wording import numeral
+from sim.util.wording import LONG_MS, numeral
 
 NOT_TESTED = LimitResult.NOT_TESTED.value
 NOT_REACHED = LimitResult.NOT_REACHED.value
@@ -188,7 +189,7 @@ PROMISES: dict[str, PromiseText] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Challenge:
+class Challenge(Conclusion):
     """The events of a run that put a promise to the test."""
 
     event: str
@@ -418,6 +419,8 @@ def limit_value(limit: LimitVerdict, value: float | None) -> str:
     unit = shown_unit(comparison)
     if unit == "%" or ("%" in limit.limit and compares_shares(comparison)):
         return f"{numeral(round(100 * value, 9), _telling_digits(limit, 4, factor=100))} %"
+    if unit == "ms" and abs(value) >= LONG_MS and duration_ms(limit.figure) != duration_ms(limit.bound):
+        return duration(value / 1000)
     return f"{numeral(round(value, 9), _telling_digits(limit, 3))} {unit}".rstrip().replace(" /", "/")
 
 

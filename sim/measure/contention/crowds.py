@@ -4,15 +4,12 @@ from collections import Counter
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
-from sim.measure.columns import Operations, Outcome
-from sim.measure.contention.exchanges import BUSY
+from sim.measure.columns import TOO_MANY, Operations, Outcome
 from sim.measure.recording import Recording
 from sim.scenario.schema import Scenario
 from sim.util.statistics.samples import percentile
 
 RANDOM = "fleet.crowds_per_hour"
-_TOO_MANY = (BUSY, "node-busy", "too-many-requests")
-"""Errors with which a node turns a request away because it has too many."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +61,7 @@ def _figures(
     """Return the figures of some crowds, each given as the rows of its requests."""
     rows = [row for crowd in crowds for row in crowd]
     outcomes = Counter(operations.outcome[row] for row in rows)
-    too_many = {operations.errors.get(error) for error in _TOO_MANY}
+    too_many = {operations.errors.get(error) for error in TOO_MANY}
     turned_away = sum(operations.error[row] in too_many for row in rows)
     decided = (row for row in rows if operations.outcome[row] in (Outcome.ACCEPTED, Outcome.REFUSED))
     latencies_ms = sorted((operations.done_ns[row] - operations.intended_ns[row]) / 1e6 for row in decided)

@@ -2,11 +2,12 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, date, datetime, timedelta, tzinfo
 from itertools import pairwise
 from math import ceil, floor, isnan
 
+from sim.measure.conclusion import Conclusion
 from sim.measure.databases import NodeDatabase
 from sim.measure.drivers.vehicle_outcomes import VehicleOutcomes, VehicleTimes
 from sim.measure.intervals import Interval, mean_number, union
@@ -49,7 +50,7 @@ class WaitingTimes:
 
 
 @dataclass(frozen=True, slots=True)
-class Slot:
+class Slot(Conclusion):
     """Vehicles that decided to charge in a period of the scenario's time."""
 
     from_ms: int
@@ -59,6 +60,8 @@ class Slot:
     unserved: int
     """Vehicles that wanted to charge and could not."""
     waiting_p95_s: float | None
+    barred: int = 0
+    """Further vehicles of the period, which a rule, the servers or the end of the run kept from charging."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,7 +116,7 @@ class Activity:
 
 
 @dataclass(frozen=True, slots=True)
-class Drivers:
+class Drivers(Conclusion):
     """The drivers' results of a run, for people who plan chargers."""
 
     vehicles: int
@@ -148,6 +151,8 @@ class Drivers:
     """Number of the vehicles with the outcome ``gave_up`` whose last request no node decided."""
     whole_run: Activity | None = None
     """The vehicles over time in wider buckets, if the run went on after the end of ``timeline``."""
+    turned_away: int = 0
+    """Number of the ``unanswered`` vehicles whose last request a busy node turned away, for example with 429."""
 
 
 def drivers(
@@ -188,7 +193,7 @@ def drivers(
         vehicles=totals.total(),
         outcomes=dict(sorted(totals.items(), key=lambda item: (-item[1], item[0]))),
         waiting=waiting_times(outcomes.waited_s()),
-        shortest=_shortest([vehicle for vehicle in times if not vehicle.is_barred], zone),
+        shortest=_with_barred(_shortest([vehicle for vehicle in times if not vehicle.is_barred], zone), times),
         days=_days(times, zone),
         sites=_visits(times, places),
         full=_full_times(places, use),
@@ -198,6 +203,7 @@ def drivers(
         whole_run=activity(wide_s, ceil(duration_s / wide_s)) if outlasts_load else None,
         start_refusals=dict(outcomes.start_refusals.most_common()),
         unanswered=outcomes.unanswered,
+        turned_away=outcomes.turned_away,
     )
 
 
@@ -205,11 +211,11 @@ def waiting_times(waited_s: Sequence[float]) -> WaitingTimes | None:
     """Return percentiles and histogram of waiting times, given in rising order; None if nobody charged."""
     if not waited_s:
         return None
-    p50_s, p95_s, max_s = (max(0.0, percentile(waited_s, part)) for part in (0.5, 0.95, 1.0))
+    p50_s, p95_s, max_s = (percentile(waited_s, part) for part in (0.5, 0.95, 1.0))
     width_s = next((width for width in _BAR_WIDTHS_S if max_s < _BARS_MAX * width), _BAR_WIDTHS_S[-1])
     counts = [0] * min(_BARS_MAX, floor(max_s / width_s) + 1)
     for waited in waited_s:
-        counts[min(len(counts) - 1, floor(max(0.0, waited) / width_s))] += 1
+        counts[min(len(counts) - 1, floor(waited / width_s))] += 1
     return WaitingTimes(p50_s, p95_s, max_s, width_s, counts)
 
 
@@ -234,10 +240,17 @@ def _shortest(times: Sequence[VehicleTimes], zone: tzinfo) -> Slot | None:
     return worst if (worst.waiting_p95_s or 0) > 0 else None
 
 
+def _with_barred(slot: Slot | None, times: Sequence[VehicleTimes]) -> Slot | None:
+    if slot is None:
+        return None
+    arrivals = sum(slot.from_ms <= vehicle.decided_ms < slot.until_ms for vehicle in times)
+    return replace(slot, barred=arrivals - slot.vehicles)
+
+
 def _slot(from_ms: int, width_ms: int, vehicles: Sequence[VehicleTimes]) -> Slot:
     waited = sorted(vehicle.waited_s for vehicle in vehicles if not isnan(vehicle.waited_s))
     unserved = sum(vehicle.is_unserved for vehicle in vehicles)
-    p95_s = max(0.0, percentile(waited, 0.95)) if waited else None
+    p95_s = percentile(waited, 0.95) if waited else None
     return Slot(from_ms, from_ms + width_ms, len(vehicles), len(waited), unserved, p95_s)
 
 
@@ -248,7 +261,7 @@ def _days(times: Sequence[VehicleTimes], zone: tzinfo) -> list[Day]:
         day = _moment(vehicle.decided_ms, zone).date()
         vehicles[day] += 1
         if not isnan(vehicle.waited_s):
-            waits[day].append(max(0.0, vehicle.waited_s))
+            waits[day].append(vehicle.waited_s)
     if len(vehicles) < 2:
         return []
     return [_day(day, vehicles[day], sorted(waits[day])) for day in sorted(vehicles)]
@@ -292,7 +305,7 @@ def _visits(times: Sequence[VehicleTimes], places: Mapping[str, Sequence[str]]) 
             by_site[vehicle.site].append(vehicle)
     found: list[Visits] = []
     for site, vehicles in by_site.items():
-        waited = sorted(max(0.0, vehicle.waited_s) for vehicle in vehicles if not isnan(vehicle.waited_s))
+        waited = sorted(vehicle.waited_s for vehicle in vehicles if not isnan(vehicle.waited_s))
         p50_s, p95_s = (percentile(waited, part) if waited else None for part in (0.5, 0.95))
         unserved = sum(vehicle.is_unserved for vehicle in vehicles)
         chargers = len(places.get(site, ()))

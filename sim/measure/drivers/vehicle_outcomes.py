@@ -8,6 +8,7 @@ from datetime import datetime, timedelta, timezone, tzinfo
 from math import fsum, isnan, nan
 from typing import Any, NamedTuple, Self
 
+from sim.measure.columns import TOO_MANY
 from sim.scenario.vehicle_class import is_satisfied
 from sim.util.statistics.samples import known_sum, percentile
 
@@ -67,9 +68,17 @@ def wanted_charge(outcome: Mapping[str, Any]) -> bool:
     return outcome["fate"] != LOOKED and "books_only" not in outcome
 
 
+def waiting_time_s(outcome: Mapping[str, Any]) -> float:
+    """Return how long the served driver of a history's outcome waited. A driver who plugged in early didn't wait.
+
+    Reports, limits, sweeps and comparisons all take the waiting time from here.
+    """
+    return max(0.0, float(outcome["waited_s"]))
+
+
 @dataclass(frozen=True, slots=True)
 class Waiting:
-    """Waiting time of served vehicles, from the wished start to plugging in; negative for early arrivals."""
+    """Waiting time of served vehicles, from the wished start to plugging in. Early arrivals count as 0."""
 
     p50_s: float
     p90_s: float
@@ -238,6 +247,8 @@ class VehicleOutcomes:
         """Number of vehicles whose visit a scenario key limited, by key and then by class."""
         self.unanswered = 0
         """Number of drivers who wanted to charge, and gave up after a request that no node decided."""
+        self.turned_away = 0
+        """Number of the ``unanswered`` drivers whose last request a busy node turned away."""
         self.start_refusals: Counter[str] = Counter()
         """Number of vehicles with a reservation that could not plug in, by error."""
         self.full_ms: dict[tuple[str, int], int] = {}
@@ -245,8 +256,8 @@ class VehicleOutcomes:
         self.looks_ms: list[tuple[int, int]] = []
         """When each visit of a driver who wanted no charge began and ended, in civil time."""
 
-    def add(self, class_name: str, value: Mapping[str, Any], ended_ms: int | None = None) -> None:
-        """Add one vehicle; ``ended_ms`` is the scenario's time at its end."""
+    def add(self, class_name: str, value: Mapping[str, Any], ended_ms: int | None = None, last_error: str = "") -> None:
+        """Add one vehicle; ``ended_ms`` is the scenario's time at its end, and ``last_error`` the error of its last request."""
         keys = value.get("limited_by", ())
         for key in keys:
             if key != NO_RESPONSE_KEY or wanted_charge(value):  # counts the same drivers as ``unanswered``
@@ -263,6 +274,7 @@ class VehicleOutcomes:
             self.start_refusals[value.get("error") or ""] += 1
         if NO_RESPONSE_KEY in keys:
             self.unanswered += 1
+            self.turned_away += last_error in TOO_MANY
         for point, started_ms, full_ms in value.get("full", ()):
             self.full_ms[point, started_ms] = full_ms
         if "decided_ms" in value:
@@ -272,7 +284,7 @@ class VehicleOutcomes:
             is_due_to_rule = not _RULES.isdisjoint(keys)
             self._barred.append(value["fate"] not in GOT_ONE and (is_due_to_nodes or is_due_to_rule))
             self._decided_ms.append(value["decided_ms"])
-            self._waited_s.append(value["waited_s"] if is_served else nan)
+            self._waited_s.append(waiting_time_s(value) if is_served else nan)
             self._ended_ms.append(value["decided_ms"] if ended_ms is None else ended_ms)
             self._unserved.append(value["fate"] not in GOT_ONE)
             self._site.append(self._sites.setdefault(value.get("site", ""), len(self._sites)))
@@ -284,8 +296,8 @@ class VehicleOutcomes:
             if value["fate"] == GAVE_UP:
                 sums.tried_in_vain[number] += 1
         if is_served:
-            sums.waited_s.append(value["waited_s"])
-            sums.waited_at[value.get("site", "")].append(value["waited_s"])
+            sums.waited_s.append(waiting_time_s(value))
+            sums.waited_at[value.get("site", "")].append(waiting_time_s(value))
             sums.wanted_wh += value.get("wanted_wh", 0)
             sums.energy_wh += value["energy_wh"]
             sums.cost_minor += value["cost_minor"]

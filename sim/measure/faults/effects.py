@@ -8,6 +8,7 @@ from math import inf
 from typing import Any
 
 from sim.measure.columns import Operations, Outcome, Tally
+from sim.measure.conclusion import Conclusion
 from sim.measure.faults.recovery import Symptoms
 from sim.measure.faults.takeover_waits import Waiting, waiting
 from sim.measure.propagation.lags import Propagation
@@ -41,9 +42,9 @@ _NAMES = {
 """Display names of the fault kinds whose names differ from the names in scenarios."""
 
 
-def named(kind: str, node: str | None) -> str:
+def named(kind: str, node: str | None, *, is_graceful: bool = False) -> str:
     """Return the fault's name: ``crash of server2``, ``pause of the broker``, ``lost messages``."""
-    name = _NAMES.get(kind, kind.replace("_", " "))
+    name = "graceful stop" if is_graceful else _NAMES.get(kind, kind.replace("_", " "))
     return name if node is None else f"{name} of {node}"
 
 
@@ -119,7 +120,6 @@ def _drift(parameters: Mapping[str, Any]) -> str:
 _AFTER = {"kill": "after a kill", "stop": "after a planned stop", "freeze": "after a freeze"}
 _DETAILS: dict[str, Callable[[Mapping[str, Any]], str]] = {
     OBSERVED: lambda given: f"observed, not caused by the run: the node's epoch rose to {given['epoch']}",
-    "crash": lambda given: "a graceful stop" if given.get("graceful") else "",
     "takeover": lambda given: _AFTER[given["after"]],
     "partition": lambda given: " | ".join(", ".join(group) for group in given["groups"]),
     "one_way": lambda given: f"nothing from {', '.join(given['from'])} to {', '.join(given['to'])}",
@@ -188,7 +188,7 @@ class ViewsMeanwhile:
 
 
 @dataclass(frozen=True, slots=True)
-class Fault:
+class Fault(Conclusion):
     """A fault, from its beginning to recovery."""
 
     kind: str
@@ -229,6 +229,11 @@ class Fault:
         return self.kind == OBSERVED
 
     @property
+    def is_graceful(self) -> bool:
+        """Whether the node was stopped in order. A scenario writes such a stop as a ``crash`` with ``graceful``."""
+        return bool(self.parameters.get("graceful"))
+
+    @property
     def is_outage(self) -> bool:
         """Whether the run caused the fault, and no standby served meanwhile."""
         return not self.is_observed and self.kind not in STANDBY_KINDS
@@ -260,7 +265,8 @@ class Fault:
     @property
     def words(self) -> str:
         """The fault's name: ``crash of server2``, ``pause of the broker (by hand)``, ``lost messages of server1``."""
-        return named(self.kind, self.node) + _hosts_words(self.parameters) + (" (by hand)" if self.by_hand else "")
+        name = named(self.kind, self.node, is_graceful=self.is_graceful)
+        return name + _hosts_words(self.parameters) + (" (by hand)" if self.by_hand else "")
 
     @property
     def details(self) -> str:

@@ -6,6 +6,7 @@ from enum import StrEnum
 from math import inf
 from typing import Self
 
+from sim.measure.conclusion import Conclusion
 from sim.measure.limits.figures import Measured
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS, VIRTUAL
@@ -47,7 +48,7 @@ class LimitResult(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class LimitVerdict:
+class LimitVerdict(Conclusion):
     """The result of one limit, with its figures.
 
     ``verdict`` (``PASS``, ``FAIL``, ``NO DATA`` or ``INVALID``), ``tested`` and ``reached`` are the result in the format of

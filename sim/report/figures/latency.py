@@ -20,7 +20,7 @@ from sim.report.figures.canvas import (
     number,
     text,
 )
-from sim.report.wording import milliseconds
+from sim.report.wording import duration_ms
 from sim.scenario.limits.parser import parse_limit
 from sim.scenario.limits.terms import Comparison, Figure, Number, quantile_of
 from sim.util.wording import numeral, percent
@@ -161,7 +161,7 @@ def _dots(word: str, latency: Latency, places: Sequence[Place]) -> Markup:
     for (part, value), (left, top) in zip(latency.curve, places, strict=True):
         slowest = part == 1
         requests = "the slowest took" if slowest else f"{percent(part, 6)} took at most"
-        title = element("title", f"{word}: {requests} {milliseconds(value)} ms")
+        title = element("title", f"{word}: {requests} {duration_ms(value)}")
         class_, radius = (f"end fill-{word}", 2.5) if slowest else ("point-at", 6)
         parts.append(element("circle", title, cx=left, cy=top, r=radius, class_=class_))
     return joined(parts)

@@ -58,10 +58,10 @@ def node_strips(report: Report, span_s: float) -> list[Strip]:
         add("CPU of each node", "% of a core", cpu, usage.step_s)
         add("Memory of each node", "MB", {node_id: node.memory_mb for node_id, node in nodes}, usage.step_s)
         waiting = {node_id: node.admission_max for node_id, node in nodes}
-        add("Waiting requests of each node, before all its mailboxes", "most at once", waiting, usage.step_s)
+        add("Requests waiting for admission at each node", "most at once", waiting, usage.step_s)
         lengths = {node_id: node.mailbox_max for node_id, node in nodes}
         if any((length or 0) > 1 for series in lengths.values() for length in series):  # one message waits for none
-            add("Waiting requests of each node, in its longest mailbox", "most at once", lengths, usage.step_s)
+            add("Longest mailbox of each node", "most at once", lengths, usage.step_s)
     if (gossip := report.gossip) is not None:
         title = (
             f"MQTT messages of all nodes, {numeral(gossip.mean_per_s, 3)} a second in the mean, both curves together"

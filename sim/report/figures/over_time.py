@@ -23,7 +23,7 @@ from sim.report.figures.canvas import (
     time_step_s,
 )
 from sim.report.model import Report
-from sim.report.wording import duration, milliseconds
+from sim.report.wording import duration, duration_ms
 
 _LETTER_WIDTH = 6.6
 """Approximate width of a tick's label."""
@@ -197,6 +197,6 @@ def staleness_figure(report: Report, size: Size, label: str) -> Markup:
 def _dot(report: Report, x: Scale, y: Scale, at: int, value_ms: float) -> str:
     series = report.timeline
     when = report.run.both_times(at * series.bucket_s)
-    title = element("title", f"{when}: staleness up to {milliseconds(value_ms)} ms")
+    title = element("title", f"{when}: staleness up to {duration_ms(value_ms)}")
     radius = 2.5 if value_ms else 1.5
     return element("circle", title, cx=x((at + 0.5) * series.bucket_s), cy=y(value_ms), r=radius, class_="fill-refused")

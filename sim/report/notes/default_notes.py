@@ -139,7 +139,7 @@ def _about_limits(scenario: Scenario, totals: Counter[str], few: float) -> Itera
         ),
         "client": (
             "client",
-            "gave up because no node answered, not for lack of chargers. See faults, client.timeout_ms and client.retries_max.",
+            "gave up because their last request got no decision, not for lack of chargers. See faults, client.timeout_ms and client.retries_max.",
         ),
         "daily_wh": (
             "fleet.classes[].daily_wh",

@@ -45,6 +45,7 @@ from sim.report.wording import (
     NOTHING,
     count,
     decimal,
+    duration_ms,
     in_zone,
     listed,
     milliseconds,
@@ -321,7 +322,7 @@ def _lateness(report: Report) -> str:
     late_ms = report.generator.late_ms_p99
     if late_ms is None:
         return ""
-    return "never late" if report.run.is_virtual else f"{milliseconds(late_ms)} ms late (p99)"
+    return "never late" if report.run.is_virtual else f"{duration_ms(late_ms)} late (p99)"
 
 
 def _promises(promises: Mapping[str, Promise], mode: str) -> Table:

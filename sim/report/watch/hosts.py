@@ -30,7 +30,7 @@ def fault_notices(fault: Fault, from_s: float, until_s: float) -> Iterator[Notic
     """Yield the sentences about the beginning and the end of an active fault, if they lie in a frame."""
     host = fault.node or "The broker"
     if fault.kind in _KILLS:
-        beginning = f"{host} was killed."
+        beginning = f"{host} was stopped." if fault.is_graceful else f"{host} was killed."
         end = f"{host} is up again."
     elif fault.kind in _PAUSES:
         beginning = f"{host} was paused."

@@ -3,7 +3,8 @@
 from math import sqrt
 
 from sim.measure.run_metadata import MODEL, VIRTUAL
-from sim.studies.experiments.measures import OF_NODES, SECONDS, SHARE, Measure
+from sim.studies.experiments.figures import is_visible
+from sim.studies.experiments.measures import DOUBLE_BOOKINGS, OF_NODES, SECONDS, SHARE, Measure
 from sim.util.statistics.estimate import Estimate
 
 AGREES = "agrees"
@@ -34,10 +35,15 @@ def are_different_worlds(one_mode: str, other_mode: str) -> bool:
 
 def agreement_of(measure: Measure, before: float, difference: Estimate, vehicles: int, tolerance: float) -> str:
     """Judge a figure of two worlds. The figure differs if neither chance nor the tolerance explains the difference."""
+    after = before + difference.value
+    if measure.name == DOUBLE_BOOKINGS and not (before and after):  # timing decides only how many there are
+        return DIFFERS if before or after else ZERO
     if measure.name in MACHINE_DEPENDENT:
         return DEPENDS
-    if before == difference.value == 0:
+    if before == after == 0:
         return ZERO
+    if not is_visible(measure, before, after):
+        return AGREES
     mean = abs(before + difference.value / 2)
     chance = difference.half_width
     if chance is None and vehicles:

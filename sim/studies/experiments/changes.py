@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 
+from sim.measure.conclusion import Conclusion
 from sim.studies.experiments.measures import Measure
 from sim.studies.gate.findings import Finding
 from sim.util.statistics.estimate import Estimate
@@ -13,7 +14,7 @@ UNCLEAR = "unclear"
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class Change(Conclusion):
     """One figure of one setting, before and after."""
 
     cell: str

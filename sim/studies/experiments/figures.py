@@ -24,7 +24,7 @@ from sim.report.figures.canvas import (
     round_ticks,
     text,
 )
-from sim.report.wording import NOTHING, milliseconds, share
+from sim.report.wording import NOTHING, duration_ms, share
 from sim.studies.experiments.measures import (
     ESTIMATED_MINOR,
     KWH_PER_HOUR,
@@ -43,6 +43,8 @@ from sim.util.wording import count, numeral, percent
 _KEY_WIDTH = 36
 _KEY_HEIGHT = 18
 _WIDENING = 1.25
+_SHARE_PRECISION = 0.001
+"""Shares are shown in tenths of a per cent."""
 
 
 def marker(at: int, x: float, y: float) -> Markup:
@@ -105,8 +107,15 @@ def format_value(measure: Measure, value: float | None) -> str:
         size, unit = _time_unit(value)
         return f"{_tenths(value / size)} {unit}"
     if measure.unit == MILLISECONDS:
-        return f"{milliseconds(value)} ms"
+        return duration_ms(value)
     return _money(measure, value) if measure.is_money else _amounts(measure, value)
+
+
+def is_visible(measure: Measure, before: float, after: float) -> bool:
+    """Whether two values differ at the precision with which they are shown. A smaller difference supports no conclusion."""
+    if measure.unit == SHARE:
+        return abs(after - before) >= _SHARE_PRECISION
+    return format_value(measure, before) != format_value(measure, after)
 
 
 def _amounts(measure: Measure, *values: float) -> str:
@@ -209,8 +218,8 @@ def sweep_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
     """Draw one chart. ``axis`` is the path of the first varying setting, and ``title`` the setting's readable name."""
     places = _axis_places(axis, series)
     intervals = [cell.estimates[measure.name] for one in series for cell in one.cells if measure.name in cell.estimates]
-    y_top = max(0, *map(_top, intervals))
-    y_bottom = min(0, *(interval.value for interval in intervals))  # a margin may be a loss
+    y_top = max(0, measure.bound or 0, *map(_top, intervals))
+    y_bottom = min(0, measure.bound or 0, *(interval.value for interval in intervals))  # a margin may be a loss
     size, unit = _unit(measure, y_top - y_bottom)
     ticks = [
         size * tick for tick in round_ticks((min(y_top, 1.0) if measure.unit == SHARE else y_top - y_bottom) / size, 4)
@@ -227,6 +236,8 @@ def sweep_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
         text(unit, max(_LEFT - 6, len(unit) * _LABEL_WIDTH), 12, "axis-name", "end"),
         _axes(title or axis, places, x, y, [(tick, _tick(measure, tick / size)) for tick in ticks]),
     ]
+    if measure.bound is not None:
+        parts.append(line(x.at_low, y(measure.bound), x.at_high, y(measure.bound), "limit broken"))
     for at, one in enumerate(series):
         cells = [cell for cell in one.cells if measure.name in cell.estimates]
         if cells:
@@ -266,6 +277,8 @@ def _rows_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
             marker(at, end, middle),
             text(format_value(measure, interval.value), PANEL.width, middle + 4, "tick", "end"),
         ]
+    if measure.bound is not None:
+        parts.append(line(x(measure.bound), 0, x(measure.bound), len(rows) * _ROW_HEIGHT, "limit broken"))
     return figure_svg(PANEL, len(rows) * _ROW_HEIGHT, label, parts)
 
 

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 from sim.report.text_table import Table
 from sim.scenario.limits.parser import parse_limit
+from sim.scenario.limits.terms import Number
 from sim.scenario.limits.units import compares_shares, shown_unit
 from sim.studies.experiments.answers.limits import hold_all
 from sim.studies.experiments.figures import format_interval
@@ -16,9 +17,11 @@ def limit_measure(limit: str) -> Measure:
     """Return a limit's figure as a measure, whose name and title are the limit."""
     comparison = parse_limit(limit)
     unit = "%" if "%" in limit and compares_shares(comparison) else shown_unit(comparison)
-    return Measure(
-        limit, limit, {"%": SHARE, "W": WATTS}.get(unit, unit), 0, "The limit's figure, as the mean of the runs."
+    bound = next((side.value for side in (comparison.left, comparison.right) if isinstance(side, Number)), None)
+    meaning = "The limit's figure, as the mean of the runs." + (
+        "" if bound is None else " The dashed line is the bound."
     )
+    return Measure(limit, limit, {"%": SHARE, "W": WATTS}.get(unit, unit), 0, meaning, bound=bound)
 
 
 def limit_measures(report: SweepReport) -> list[Measure]:

@@ -47,6 +47,8 @@ class Measure:
     """The length of the runs at hand in the history's time, for a rate of requests. See ``for_load``."""
     has_two_clocks: bool = False
     """Whether the drivers' clock of the runs at hand differs from the real time, by which a rate of requests counts."""
+    bound: float | None = None
+    """The number with which a limit compares the measure, if the measure is a limit's figure."""
 
     def for_load(self, duration_s: float | None, scale: float) -> Measure:
         """Return the measure for runs of this length and ``time.scale``, which decide the unit of a rate of requests."""
@@ -98,7 +100,9 @@ CPU_PER_REQUEST = "cpu_per_request_ms"
 OF_PREDICTION = (CPU_PER_REQUEST, HEADROOM)
 """Measures of a load test that virtual time predicts from its CPU profile, whatever ``time.scale`` is."""
 _ALL = (
-    Measure("offered_per_h", "vehicles that came", PER_HOUR, 0, "Vehicles that decided to charge, per hour."),
+    Measure(
+        "offered_per_h", "vehicles that came to charge", PER_HOUR, 0, "Per hour, without drivers who only look or book."
+    ),
     Measure("served_per_h", "vehicles that charged", PER_HOUR, 1, "Vehicles that charged, per hour."),
     Measure("served_share", "share that charged", SHARE, 1, "Share of the vehicles that charged."),
     Measure(
@@ -117,7 +121,7 @@ _ALL = (
         "mean waiting time",
         SECONDS,
         -1,
-        "Mean time from the wished start to plugging in, of vehicles that charged.",
+        "Mean time from the wished start to plugging in, of vehicles that charged. Early arrivals count as 0.",
     ),
     Measure("waiting_p90_s", "waiting time p90", SECONDS, -1, "90th percentile of the waiting time.", (WAITING, 0.9)),
     Measure(

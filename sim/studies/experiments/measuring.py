@@ -7,7 +7,7 @@ from nodes.domain.amounts import NO_CURRENCY
 from sim.measure.billing import sales_of, share_within
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
-from sim.measure.drivers.vehicle_outcomes import SERVED, TOO_EXPENSIVE, wanted_charge
+from sim.measure.drivers.vehicle_outcomes import SERVED, TOO_EXPENSIVE, waiting_time_s, wanted_charge
 from sim.measure.intervals import Interval, clipped
 from sim.measure.load_samples import arrivals_end_s, requests_per_h
 from sim.measure.node_record import NodeRecord
@@ -91,7 +91,7 @@ def _vehicles_of(outcomes: Iterable[Json], recording: Recording) -> list[Vehicle
             continue
         ended_s = (line["civil_ms"] - start_ms) / 1000
         decided_s = (value.get("decided_ms", line["civil_ms"]) - start_ms) / 1000
-        waited_s = value.get("waited_s") if value["fate"] == SERVED else None
+        waited_s = waiting_time_s(value) if value["fate"] == SERVED else None
         wanted_wh = value.get("wanted_wh", 0)
         energy_wh = value.get("energy_wh", 0)
         is_too_expensive = value["fate"] == TOO_EXPENSIVE

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from math import isclose
 from typing import Any
 
+from sim.measure.conclusion import Conclusion
 from sim.measure.run_metadata import FAIL, MODEL, PASS, VIRTUAL
 from sim.scenario.report_kind import OF_WISHES
 from sim.studies.experiments.measures import DECIDED, MEASURES, OF_CONTENTION, OF_LOAD, Measure
@@ -83,7 +84,7 @@ class RunRow:
 
 
 @dataclass(frozen=True, slots=True)
-class CellRow:
+class CellRow(Conclusion):
     """One cell of the grid."""
 
     number: int

@@ -32,6 +32,7 @@ from sim.studies.experiments.figures import (
     format_estimate,
     format_range,
     format_value,
+    is_visible,
     key,
     sweep_figure,
 )
@@ -287,16 +288,18 @@ def _two_lines(words: str) -> tuple[str, str]:
         return value, f"({ends}"
     value, _, width = words.partition(" ± ")
     unit = width.partition(" ")[2]
-    return (value if not unit or value.endswith(unit) else f"{value} {unit}"), width and f"± {width}"
+    return (f"{value} {unit}" if unit and value[-1].isdigit() else value), width and f"± {width}"
 
 
 def _difference(cell: CellRow, measure: Measure) -> tuple[str, bool]:
-    """Return a difference as text, and whether its interval excludes 0."""
+    """Return a difference as text, and whether the difference is beyond chance: visible, with an interval that excludes 0."""
     found = cell.differences.get(measure.name)
     if found is None:
         return wording.NOTHING, False
-    clear = found.low is not None and found.high is not None and (found.low > 0 or found.high < 0)
-    return format_difference(cell.shown(measure), found), clear
+    shown = cell.shown(measure)
+    value = cell.estimates[measure.name].value
+    excludes_zero = found.low is not None and found.high is not None and (found.low > 0 or found.high < 0)
+    return format_difference(shown, found), excludes_zero and is_visible(shown, value - found.value, value)
 
 
 JSON_FILE = "sweep.json"

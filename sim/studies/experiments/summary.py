@@ -403,4 +403,6 @@ def _worst_run(schedule: Schedule) -> str:
     is_ordered = len(missed) == 1 and runs[0][0].worst_finding == "failed_limit"  # two limits have no common scale
     shown, cell = min(runs, key=lambda run: run[0].margins.get(min(missed)) or 0) if is_ordered else runs[0]
     which = "the worst" if is_ordered or len(runs) == 1 else "for example"
-    return f"; {which} ({_run_label(_label(cell), shown)}): {shown.explanation}"
+    # A run's explanation goes on to count the limits that held, which would read as a count for the whole sweep.
+    failures = " ".join(shown.failures.values()) if shown.worst_finding == "failed_limit" else ""
+    return f"; {which} ({_run_label(_label(cell), shown)}): {failures or shown.explanation}"

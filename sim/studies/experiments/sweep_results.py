@@ -34,7 +34,7 @@ def _case(cell: CellRow, report: SweepReport) -> Case:
     """Return a setting's worst result. A sweep may pass although some runs are invalid, because nobody came."""
     for run in cell.runs:
         if run.verdict not in (PASS, INVALID):
-            return Case("settings", cell.label, FAIL, f"seed {run.seed}: {run.explanation}")
+            return Case("settings", cell.label, FAIL, f"seed {run.seed}: {run.why_failed}")
     doubts = [*cell.lost, *(run.explanation for run in cell.runs if run.verdict == INVALID)]
     if doubts and report.verdict != PASS:
         return Case("settings", cell.label, INVALID, doubts[0])

@@ -91,3 +91,16 @@ def test_a_drivers_name_stays_text_and_an_older_run_says_what_is_missing(folder,
     assert "&lt;b&gt;" in page
     assert "<b>" not in page
     assert "\x1b" not in page + said.out
+
+
+def test_a_trip_and_every_id_in_its_story_can_be_explained(tmp_path):
+    changes = ("fleet.vehicles=4", "time.duration_s=600", "time.drain_s=0", "fleet.arrivals=[{from_s: 0, weight: 1}]")
+    options = (word for change in (*changes, "faults=[]", "slo=[]") for word in ("--set", change))
+    recarga("run", "trips", *options, "--out", tmp_path / "run")
+    lines = map(json.loads, (tmp_path / "run" / "history.jsonl").read_text().splitlines())
+    trip = next(line for line in lines if (line["f"], line["type"]) == ("trip", "ok"))
+    said = recarga("explain", tmp_path / "run", trip["key"]).out
+    assert said.startswith(f"Request {trip['key']}: {trip['value']['driver_id']} asks for a trip")
+    point = re.search(r"Stop 1: (\S+) holds its window", said)[1]
+    for wanted_id in (point, trip["trip"], trip["value"]["stops"][0]["id"]):
+        assert f"Request {trip['key']}:" in recarga("explain", tmp_path / "run", wanted_id).out

@@ -180,7 +180,7 @@ def test_the_table_of_routes_is_folded_unless_a_row_stands_out(folder, tmp_path)
     assert report.faults[0].node in outlier_words(report)
     healthy = play(tmp_path / "run", network={"nodes": 2, "points_per_node": 15}, fleet={"rate_per_h": 9_000})
     assert not outlier_words(read_report(healthy))
-    assert "No node stands out" in (healthy / "report.html").read_text()
+    assert "stands out" not in (healthy / "report.html").read_text()
 
 
 def test_the_report_shows_stale_views_and_mqtt_messages_while_the_broker_is_down(tmp_path):

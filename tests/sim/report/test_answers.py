@@ -45,7 +45,7 @@ def test_a_run_on_real_servers_is_about_them(reported: Reported) -> None:
 def test_the_time_and_the_place_of_the_shortage_are_named(reported: Reported) -> None:
     report = reported("ordinary")[0].model_copy(update={"kind": "site"})
     begin_ms = report.timeline.civil_start_ms
-    slot = Slot(begin_ms, begin_ms + HOUR_MS, vehicles=30, served=4, unserved=25, waiting_p95_s=60.0)
+    slot = Slot(begin_ms, begin_ms + HOUR_MS, vehicles=30, served=4, unserved=26, waiting_p95_s=60.0)
     full = FullTime("server2", 8, 1_800.0, begin_ms, begin_ms + HOUR_MS // 2)
     found = Drivers(40, {"served": 10, "gave_up": 30}, shortest=slot, full=[full])
     assert shortage(_with_drivers(report, found)) == [

@@ -240,3 +240,10 @@ def test_a_trip_is_prepared_at_every_owner_before_its_decision(tmp_path: Path) -
         "Every owner has acknowledged",
     ]
     assert [step.label for step in trip.steps if step.at_ms is not None] == ["trip", "201"]
+
+
+def test_alike_races_have_titles_of_their_own(tmp_path: Path) -> None:
+    run = MadeRun()
+    for at_s in (1, 2, 3):
+        _race(run, at_s, 2)
+    assert len({diagram.title for diagram in _report(tmp_path, run).diagrams}) == 3

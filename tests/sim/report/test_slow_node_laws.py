@@ -10,7 +10,7 @@ import pytest
 import recarga
 from sim.report.files import read_report
 from sim.report.model import Report
-from sim.report.routes import outlier_words, slow_nodes
+from sim.report.routes import outlier_words
 
 pytestmark = pytest.mark.slow
 
@@ -53,9 +53,10 @@ def test_the_one_slow_node_is_named(seed: int, kind: str, tmp_path: Path) -> Non
     }[kind]
     report = play(tmp_path, rng, nodes, [{"kind": kind, "at_s": 0, "for_s": DURATION_S} | parameters])
     assert report.requests is not None
-    assert list(slow_nodes(report.requests)) == [node], report.requests.owner_medians
-    assert outlier_words(report).startswith(f"{node} is slow")
-    assert f"<strong>{node} is slow" in (tmp_path / "run" / "report.html").read_text()
+    (slow,) = report.requests.slow_nodes
+    assert slow.until_s - slow.from_s >= 0.75 * DURATION_S
+    assert outlier_words(report).startswith(f"{node} was slow")
+    assert f"<strong>{node} was slow" in (tmp_path / "run" / "report.html").read_text()
     assert node in report.faults[0].words
     assert report.verdict == "PASS"
 
@@ -69,11 +70,11 @@ def test_a_node_is_named_although_it_was_only_a_little_slow_or_for_a_third_of_th
     assert report.requests is not None
     medians_ms = report.requests.owner_medians["changes"].local_ms
     assert medians_ms["server2"] < medians_ms["server1"] + 20
-    assert list(slow_nodes(report.requests)) == ["server2"]
+    assert [slow.node for slow in report.requests.slow_nodes] == ["server2"]
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_no_node_is_named_for_a_crowd_or_a_crash(seed: int, tmp_path: Path) -> None:
+def test_no_node_is_called_slow_for_a_crowd_or_a_crash(seed: int, tmp_path: Path) -> None:
     rng = Random(seed)
     nodes, node = drawn_network(rng)
     crowd = {"drivers": rng.randint(100, 400), "at_s": rng.randint(1, 10), "point": "server1.p01"}
@@ -81,7 +82,8 @@ def test_no_node_is_named_for_a_crowd_or_a_crash(seed: int, tmp_path: Path) -> N
     report = play(tmp_path, rng, nodes, [crash][: seed % 2], crowds=[crowd][: seed % 3])
     assert report.requests is not None
     assert len(report.requests.owner_medians["changes"].local_ms) > 1
-    assert not slow_nodes(report.requests)
+    failed = [(node, None)] * (seed % 2)
+    assert [(slow.node, slow.median_ms) for slow in report.requests.slow_nodes] in ([], failed)
 
 
 @pytest.mark.parametrize("seed", SEEDS)

@@ -102,7 +102,7 @@ def test_the_report_tells_a_lack_of_answers_from_a_lack_of_chargers(folder, page
     rows = [" ".join(row.split()) for row in rows]
     assert f"{unanswered} gave up because no node answered" in rows
     assert f"{others} found no charger in time" in rows
-    assert f"{unanswered} vehicles gave up because no node answered" in page.inner_text(".load")
+    assert f"{unanswered} vehicles gave up because their last request got no decision" in page.inner_text(".load")
 
 
 def test_a_run_with_faults_shows_its_requests_without_a_click(page):

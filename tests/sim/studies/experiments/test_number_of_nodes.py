@@ -2,14 +2,16 @@
 
 import csv
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from nodes.util.documents import DocumentError
 from sim.studies.experiments.grid import Axis, cells_of
-from sim.studies.experiments.page import read_sweep
+from sim.studies.experiments.page import read_sweep, render
 from tests.sim.cli.commands import recarga
+from tests.sim.studies.experiments.made import result_of, summed
 
 NODES = "network.nodes"
 
@@ -65,3 +67,27 @@ def test_the_answer_and_the_figures_of_limits(tmp_path):
         del cell["limit_figures"]
     (out / "sweep.json").write_text(json.dumps(stored))
     assert [cell.limit_figures for cell in read_sweep(out).cells] == [{}, {}]
+
+
+def test_a_failed_run_is_quoted_without_its_count_of_limits(tmp_path):
+    def play(task):
+        failure = "The limit p99 < 1s does not hold: it was 2 s."
+        failed = replace(result_of(task, verdict="FAIL"), failures={"p99 < 1s": failure})
+        return result_of(task) if task.cell else replace(failed, explanation=f"{failure} 0 of 1 limit held.")
+
+    report = summed(tmp_path, play)
+    assert report.explanation.endswith("it was 2 s.")
+    assert "limit held" not in render(report)
+
+
+def test_a_limits_chart_draws_the_bound_also_if_every_run_is_far_below(tmp_path):
+    report = summed(tmp_path, lambda task: replace(result_of(task), limit_figures={"p99 < 1s": 20.0}))
+    chart = render(report).partition('aria-label="p99 &lt; 1s over')[2].partition("</svg>")[0]
+    assert chart.count('class="limit broken"') == 1
+    assert ">1,000<" in chart
+
+
+def test_an_invisible_difference_is_not_beyond_chance(tmp_path):
+    for lead, beyond_chance in ((0.000_004, 0), (0.04, 1)):
+        report = summed(tmp_path, lambda task, lead=lead: result_of(task, 0.5 + lead * task.cell))
+        assert f"{beyond_chance} of 1 difference beyond chance" in render(report)
