@@ -20,7 +20,7 @@ from sim.report.figures.canvas import (
 )
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
-from sim.report.wording import count, milliseconds, share
+from sim.report.wording import count, duration_ms, share
 from sim.util.wording import numeral
 
 SIZE = Size("panel", 340, wide=False)
@@ -96,11 +96,9 @@ def _cells(report: Report, shown: Heatmap, x: Scale, y: Scale) -> Markup:
     for column, row, requests in shown.cells:
         left = x(column * shown.column_s)
         top = y(row + 1)
-        until = f" to {milliseconds(shown.floors_ms[row + 1])}" if row + 1 < len(shown.floors_ms) else " and more"
+        until = f" to {duration_ms(shown.floors_ms[row + 1])}" if row + 1 < len(shown.floors_ms) else " and more"
         when = report.run.both_times(column * shown.column_s)
-        title = element(
-            "title", f"{when}: {count(requests, 'request')}, {milliseconds(shown.floors_ms[row])}{until} ms"
-        )
+        title = element("title", f"{when}: {count(requests, 'request')}, {duration_ms(shown.floors_ms[row])}{until}")
         size = {"width": x((column + 1) * shown.column_s) - left - gap, "height": y(row) - top - gap}
         parts.append(element("rect", title, x=left, y=top, class_=f"heat-{shade(requests, shown.most)}", **size))
     return joined(parts)

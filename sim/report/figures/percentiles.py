@@ -23,7 +23,7 @@ from sim.report.figures.canvas import (
 from sim.report.figures.latency import LatencyBound
 from sim.report.figures.over_time import LOAD_CHART_HEIGHT, clock_axis
 from sim.report.model import Report
-from sim.report.wording import count, duration_ms
+from sim.report.wording import count, duration_ms, milliseconds
 from sim.util.wording import numeral
 
 PERCENTILES = ("p95", "p50", "p99")
@@ -113,9 +113,13 @@ def _steps(latency: LatencyOverTime, percentile: str, x: Scale, y: Scale) -> Ite
         previous_end = end
 
 
-def _column_to_point_at(report: Report, column: LatencyColumn, column_s: float, x: Scale) -> Markup:
+def _column_to_point_at(report: Report, column: LatencyColumn, column_s: float, x: Scale, unit: str) -> Markup:
     """Return an invisible column with its figures as a tooltip."""
-    figures = f"p50 {duration_ms(column.p50_ms)}, p95 {duration_ms(column.p95_ms)}, p99 {duration_ms(column.p99_ms)}"
+    values = {"p50": column.p50_ms, "p95": column.p95_ms, "p99": column.p99_ms}
+    figures = ", ".join(
+        f"{name} {duration_ms(value) if unit == 'ms' else f'{milliseconds(value)} {unit}'}"
+        for name, value in values.items()
+    )
     title = element("title", f"{report.run.clock_at(column.from_s)}: {figures}; {count(column.count, 'request')}")
     left = x(column.from_s)
     width = x(min(x.high, column.from_s + column_s)) - left

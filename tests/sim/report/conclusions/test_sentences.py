@@ -63,7 +63,7 @@ def test_a_response_429_is_an_answer(response: dict[str, Any], cause: str, tmp_p
 
 @pytest.mark.slow
 def test_a_strategy_that_refuses_everybody_is_not_said_to_turn_nobody_away(tmp_path: Path) -> None:
-    (tmp_path / "closed.py").write_text("async def closed(attempt):\n    return None\n")
+    (tmp_path / "closed.py").write_text("async def closed(attempt):\n    attempt.refuse()\n")
     scenario = {
         "name": "closed",
         "extends": "short_visits",
@@ -73,8 +73,9 @@ def test_a_strategy_that_refuses_everybody_is_not_said_to_turn_nobody_away(tmp_p
     }
     (tmp_path / "closed.json").write_text(json.dumps(scenario))
     said = recarga("run", tmp_path / "closed.json", "--out", tmp_path / "run").out
-    assert "a busy node turned them away" in said
-    for text in (said, (tmp_path / "run" / "report.html").read_text()):
+    page = (tmp_path / "run" / "report.html").read_text()
+    assert "a busy node turned them away" in page
+    for text in (said, page):
         assert "no node answered" not in text
         assert "no node turned" not in text
 

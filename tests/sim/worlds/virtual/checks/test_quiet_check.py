@@ -67,7 +67,9 @@ def test_a_double_booking_that_is_still_in_force_is_left_to_the_audit():
     racing = {
         "time": {"duration_s": 5, "drain_s": 0},
         "network": {"nodes": 1, "points_per_node": 1, "strategy": "none"},
-        "fleet": {"vehicles": 0, "crowds": [{"drivers": 5, "at_s": 1, "cancels": False}]},
+        "fleet": {"crowds": [{"drivers": 5, "at_s": 1}]},
+        "client": {"retries_max": 0},
+        "faults": [{"kind": "crash", "node": "server1", "at_s": 1.012, "for_s": 4}],  # before the winners can cancel
     }
     outcome = play(Task(1, SCENARIO | racing, swarm=False))
     assert outcome.mistake is None
