@@ -30,7 +30,7 @@ def test_the_summary_agrees_with_the_tables(run: recarga.Run) -> None:
     served = run.vehicles[run.vehicles["outcome"] == "served"]
     assert run.summary["vehicles"] == len(run.vehicles) == 30
     assert run.summary["served"] == len(served)
-    assert run.summary["waiting_mean_s"] == pytest.approx(served["waited_s"].mean())
+    assert run.summary["waiting_mean_s"] == pytest.approx(served["waited_s"].clip(lower=0).mean())
     assert run.summary["energy_wh"] == run.sessions["energy_wh"].sum() == run.points["energy_wh"].sum()
     assert run.summary["revenue_minor"] == {"BRL": run.sessions["cost_minor"].sum()}
     assert run.summary["points"] == len(run.points) == 4

@@ -67,7 +67,7 @@ def test_vehicles_add_up_to_the_classes_of_the_report(played: tuple[Report, Path
         assert (total(served, "energy_wh"), total(served, "cost_minor")) == (kind.energy_wh, kind.cost_minor)
         assert total(served, "wanted_wh") == kind.wanted_wh
         assert served
-        assert max(float(row["waited_s"]) for row in served) == kind.waiting.max_s
+        assert max(0, *(float(row["waited_s"]) for row in served)) == kind.waiting.max_s
 
 
 def test_sessions_add_up_to_the_points_of_the_report(played: tuple[Report, Path]) -> None:

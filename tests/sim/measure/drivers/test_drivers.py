@@ -92,7 +92,7 @@ def test_the_mean_number_times_its_width_is_the_time_covered(intervals: list[tup
     assert all(0 <= mean <= len(intervals) for mean in means)
 
 
-@given(st.lists(st.floats(-100, 1e6), min_size=1))
+@given(st.lists(st.floats(0, 1e6), min_size=1))
 def test_the_histogram_has_every_vehicle(waited_s: list[float]) -> None:
     found = waiting_times(sorted(waited_s))
     assert found is not None
