@@ -123,6 +123,14 @@ class Narrator:
         refused = next((attempt for attempt in attempts if attempt.error in CONFLICTS and attempt.version), None)
         if refused is None or (owner := owner_of(refused.point)) not in self._files.scenario.network.node_ids:
             return ""
+        for fault in self._files.recording.faults.without_requests():
+            # A node on an outdated backup repeats versions, so the journal would name another booking.
+            if (
+                fault.kind == "restore"
+                and fault.node == owner
+                and fault.broken.at_s < refused.done_ns / 1e9 < fault.mended_s
+            ):
+                return ""
         winner = winner_of(refused, journal_events(self._files.folder.nodes, owner, "point_id = ?", refused.point))
         if winner is None:
             return ""

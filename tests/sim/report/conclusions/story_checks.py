@@ -22,7 +22,7 @@ def check_stories(run: Played, explain: Explain) -> Counter[str]:
     by_id = defaultdict(list)
     for attempt in run.attempts:
         by_id[attempt.id].append(attempt)
-    entries = [entry for reading in json_lines(run.folder / "versions.jsonl") for entry in reading["entries"]]
+    entries = _recorded_versions(run)
     names = defaultdict(set)
     printed = set()
     found: Counter[str] = Counter()
@@ -43,6 +43,22 @@ def check_stories(run: Played, explain: Explain) -> Counter[str]:
     assert [name for name in printed if not explain(name)] == []
     assert [known for vehicle, known in names.items() if vehicle >= 0 and len(known) > 1] == []
     return found
+
+
+def _recorded_versions(run: Played) -> list[Any]:
+    """Return the entries of the nodes' record, in the history's time. The quickest reading tells a process's clock best."""
+    processes: list[list[Any]] = []
+    latest = {}
+    for reading in json_lines(run.folder / "versions.jsonl"):
+        if reading["is_snapshot"]:
+            processes.append([])
+            latest[reading["node"]] = processes[-1]
+        latest[reading["node"]].append(reading)
+    entries = []
+    for readings in processes:
+        offset_s = min(reading["read_s"] - reading["now_s"] for reading in readings)
+        entries += ([at_s + offset_s, *rest] for reading in readings for at_s, *rest in reading["entries"])
+    return entries
 
 
 def _check_times(run: Played, story: Any, attempts: list[Attempt], entries: list[Any]) -> None:
@@ -86,7 +102,7 @@ def _check_winner(run: Played, story: Any, attempts: list[Attempt]) -> bool:
         (attempt for attempt in attempts if attempt.done.get("error") in ("window-taken", "point-occupied")), None
     )
     said = re.search(r"was held by (a booking|\S+) of (another driver|[\w-]+)", story.summary)
-    if refused is None:
+    if refused is None or _is_from_a_backup(run, refused):
         assert said is None, story.title
         return False
     epoch, seq = refused.done["witness"]
@@ -94,8 +110,6 @@ def _check_winner(run: Played, story: Any, attempts: list[Attempt]) -> bool:
     events = [
         (kind, json.loads(data)) for kind, data in run.rows(refused.owner, query, refused.sent["point"], seq, epoch)
     ]
-    if len(events) < seq:  # a restored backup has lost the booking
-        return False
     assert said is not None, story.title
     ended = {data["reservation_id"] for kind, data in events if kind in ("reservation.released", "session.stopped")}
     made = {data["reservation_id"]: data for kind, data in events if kind == "reservation.reserved"}
@@ -115,6 +129,13 @@ def _check_winner(run: Played, story: Any, attempts: list[Attempt]) -> bool:
     assert min(start_ms, winner["start_ms"]) < refused.asked.get("end_ms", winner["end_ms"]), story.title
     assert refused.asked.get("start_ms", 0) < winner["end_ms"], story.title
     return True
+
+
+def _is_from_a_backup(run: Played, refused: Attempt) -> bool:
+    """Whether the owner ran on an outdated backup, whose bookings no database of the run has."""
+    restores = (line for line in run.faults if line["f"] == "restore" and line["node"] == refused.owner)
+    states = Counter(line["value"]["state"] for line in restores if line["index"] < refused.done["index"])
+    return states["broken"] > states["mended"]
 
 
 def _booking_of(attempt: Attempt) -> str | None:
