@@ -21,7 +21,7 @@ def drawn_scenario(seed: int, *, is_local: bool = False) -> Json:
     duration_s = rng.randint(12, 18)
     kinds = ["pause", "crash"] if is_local else [KINDS[seed % len(KINDS)], *rng.sample(KINDS, rng.randint(0, 2))]
     network: Json = {"nodes": len(nodes), "points_per_node": rng.randint(4, 20)}
-    if rng.random() < 0.4:
+    if rng.random() < 0.4 and not is_local:  # companies and strategies exist only in virtual time
         network["companies"] = [{"name": name, "share": share} for share, name in enumerate(("Aurora", "Brisa"), 1)]
     if rng.random() < 0.3 and not is_local:
         network["strategy"] = rng.choice(_REFUSING_STRATEGIES)

@@ -55,7 +55,7 @@ def sweep(folder: Path, said: str, runs: dict[int, list[Played]], load_s: float)
         of_runs = figures[cell["settings"]["network.nodes"]]
         for name in of_runs[0].keys() & of_runs[1].keys():
             assert cell["estimates"][name]["value"] == pytest.approx(fmean(run[name] for run in of_runs)), name
-    enough = [nodes for nodes, played in runs.items() if all(_p95_ms(run) < 200 for run in played)]
+    enough = [nodes for nodes, played in runs.items() if all(map(_passes, played))]
     for text in (said, page):
         named = re.search(r"number of nodes that is enough in every run is (\d+)", text)
         assert (named and int(named[1])) == min(enough, default=None)
@@ -70,5 +70,8 @@ def sweep(folder: Path, said: str, runs: dict[int, list[Played]], load_s: float)
     return len(runs)
 
 
-def _p95_ms(run: Played) -> float:
-    return rank(((attempt.done["time_ns"] - attempt.sent["intended_ns"]) / 1e6 for attempt in run.load), 0.95)
+def _passes(run: Played) -> bool:
+    """Whether a run has kept its promises and its limit, which implies the limit ``error_rate < 1 %``."""
+    took_ms = [(attempt.done["time_ns"] - attempt.sent["intended_ns"]) / 1e6 for attempt in run.load]
+    error_share = fmean(not attempt.is_decided for attempt in run.load)
+    return rank(took_ms, 0.95) < 200 and error_share < 0.01 and "was broken" not in run.said
