@@ -19,7 +19,7 @@ def limit_measure(limit: str) -> Measure:
     unit = "%" if "%" in limit and compares_shares(comparison) else shown_unit(comparison)
     bound = next((side.value for side in (comparison.left, comparison.right) if isinstance(side, Number)), None)
     meaning = "The limit's figure, as the mean of the runs." + (
-        "" if bound is None else " The dashed line is the bound."
+        "" if bound is None else " The horizontal dashed line is the bound."
     )
     return Measure(limit, limit, {"%": SHARE, "W": WATTS}.get(unit, unit), 0, meaning, bound=bound)
 
