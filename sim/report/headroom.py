@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from decimal import ROUND_DOWN, Context
 
+from sim.measure.headroom import SATURATED
 from sim.measure.headroom.estimate import ResourceRoom
 from sim.report.model import Report
 from sim.report.text_table import Table
@@ -22,7 +23,9 @@ def sentences(report: Report) -> list[str]:
     first = headroom.resources[0]
     verb = "run" if first.name == SHARED_CORES else "runs"
     room = f"{'none, ' if first.factor < 1 else ''}{_factor_words(first)} times this load"
-    bottleneck = f"{_resource_words(first.name)} {verb} out first ({_peak_words(report, first)})"
+    bottleneck = (
+        f"{_resource_words(first.name)} {verb} out first ({_peak_words(report, first)}; {percent(SATURATED)} is full)"
+    )
     line = f"{room}; {bottleneck}."
     if (limit := headroom.limit) is not None:
         reason = f"because a node has at most {limit.bound:,} {limit.name}"
@@ -66,8 +69,8 @@ def _peak_words(report: Report, room: ResourceRoom) -> str:
     """Return the busiest period with its rate, and with its busy share if that share was measured."""
     rate = f"{numeral(room.requests_per_s, 2)} requests a second"
     if room.is_estimated:
-        return f"estimated for the {_time_words(report, room)}, when {rate} were due"
-    return f"{percent(room.busy_share, 2)} busy in the {_time_words(report, room)}, with {rate}"
+        return f"estimated for the {_time_words(report, room)}, when {rate} were due at all nodes"
+    return f"{percent(room.busy_share, 2)} busy in the {_time_words(report, room)}, with {rate} at all nodes"
 
 
 def _time_words(report: Report, room: ResourceRoom) -> str:

@@ -53,12 +53,6 @@ class StoryWriter(DiagramWriter):
                 if commit_ns is not None:
                     text = f"On disk: the change of {origin}, version {'-'.join(map(str, attempt.version))}"
                     draft.add(commit_ns, Step(text, [draft.lane(owners[0])], outcome="accepted", is_inferred=False))
-            elif (
-                attempt is decided
-                and attempt.outcome in _DECIDED
-                and any(earlier.outcome == "unknown" for earlier in attempts[:number])
-            ):
-                repeated = "An earlier attempt without a clear response may have been decided in the same commit."
             label = f"Attempt {number + 1}: " if len(attempts) > 1 else ""
             self._add_attempt(draft, attempt, label, origin, others, commit_ns if attempt is decided else None)
         ends_ns = [attempt.done_ns for attempt in attempts]

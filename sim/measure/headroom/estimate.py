@@ -147,15 +147,17 @@ def headroom(
     steps = _Steps(busy, faults)
     requests = steps.healthy_count(load.recorded_s)
     if requests < WINDOW_REQUESTS_MIN:
-        where = " outside faults" if requests < len(load.whole.due_s) else ""
-        return Headroom(why_none=f"an estimate needs {WINDOW_REQUESTS_MIN} requests{where}, and the run had {requests}")
+        where = " outside faults and their recovery" if requests < len(load.whole.due_s) else ""
+        return Headroom(
+            why_none=f"an estimate needs {WINDOW_REQUESTS_MIN} requests{where}, and the run had {requests} without retries"
+        )
     mean_shares = {name: steps.share(times_s, steps.healthy) for name, times_s in busy.seconds.items()}
     unmeasured = [name for name, share in mean_shares.items() if share is None]
     if silent_nodes := [name for name in unmeasured if name in node_ids]:
         return Headroom(unmeasured=unmeasured, why_none=f"the CPU time of {listed(silent_nodes)} was not measured")
 
     quiet_periods = list(steps.quiet_periods(load.recorded_s))
-    windows = windows_of(load.whole, steps.edges_s)
+    windows = windows_of(load.whole, steps.edges_s, 1 / scale)
     whole_peaks = peaks_of(load.whole, load.whole, windows, steps.edges_s, 1 / scale)
     rush = _hidden_rush(load, steps, scale)
     rooms = []
@@ -255,7 +257,7 @@ def _hidden_rush(load: Load, steps: _Steps, scale: float) -> _Rush | None:
         levels = load.users
         usual_levels = [users for period, users in levels.items() if not steps.has_fault(period)]
     else:
-        windows = windows_of(load.arrivals, steps.edges_s)
+        windows = windows_of(load.arrivals, steps.edges_s, 1 / scale)
         levels = {
             peak.period: peak.per_s
             for peak in peaks_of(load.arrivals, load.arrivals, windows, steps.edges_s, 1 / scale)

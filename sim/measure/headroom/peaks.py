@@ -36,16 +36,22 @@ class Peak(NamedTuple):
     """Requests due each second of the period, beyond chance."""
 
 
-def windows_of(demand: Demand, edges_s: Sequence[float]) -> dict[int, Window]:
+def windows_of(demand: Demand, edges_s: Sequence[float], second_s: float) -> dict[int, Window]:
     """Return the window that begins with each step in which a request was due. The last windows begin earlier.
 
-    ``edges_s`` has the beginning of each step, and the end of the last step.
+    ``edges_s`` has the beginning of each step, and the end of the last step. ``second_s`` is a second of the scenario.
     """
     answered = [bisect_left(demand.done_s, edge_s) for edge_s in edges_s]
     windows = {}
     for step, period in enumerate(starmap(Period, pairwise(edges_s))):
         if period.count(demand.due_s):
-            end = min(len(edges_s) - 1, bisect_left(answered, answered[step] + WINDOW_REQUESTS_MIN))
+            end = bisect_left(answered, answered[step] + WINDOW_REQUESTS_MIN)
+            if period.count(
+                demand.of_crowds_s
+            ):  # the work of a crowd that comes late in a step goes on in the next step
+                crowd_s = demand.of_crowds_s[bisect_left(demand.of_crowds_s, period.until_s) - 1]
+                end = max(end, bisect_left(edges_s, crowd_s + second_s - ROUNDING_S))
+            end = min(end, len(edges_s) - 1)
             latest_first = bisect_right(answered, answered[end] - WINDOW_REQUESTS_MIN) - 1
             first = max(0, min(step, latest_first))
             windows[step] = Window(range(first, end), Period(edges_s[first], edges_s[end]))

@@ -98,6 +98,11 @@ def test_the_step_of_a_small_crowd_counts_if_its_requests_are_dear():
     assert (room.busy_share, room.at_s, room.until_s, room.is_estimated) == (0.9, 0, 10, False)
 
 
+def test_the_work_of_a_crowd_counts_if_it_spills_into_the_next_step():
+    (room,) = estimate([0, 0, 0], {"a": [0.4, 0.4, 0]}, crowd=[9.9] * 400).resources
+    assert (room.at_s, room.busy_share) == (9.9, pytest.approx(0.8))
+
+
 def test_a_few_requests_at_once_are_chance_unless_a_crowd_sends_them():
     assert estimate([100] * 3, {"a": [1.1] * 3}, more=[5.5] * 20).resources[0].busy_share == pytest.approx(0.11)
     assert estimate([100] * 3, {"a": [1.1] * 3}, crowd=[5.5] * 20).resources[0].busy_share == pytest.approx(
@@ -109,7 +114,7 @@ def test_a_few_requests_at_once_are_chance_unless_a_crowd_sends_them():
     ("requests", "seconds", "faults", "reason"),
     [
         ([299], {"a": [1]}, [], "needs 300 requests, and the run had 299"),
-        ([200, 200], {"a": [1, 1]}, [(15, float("inf"))], "outside faults, and the run had 200"),
+        ([200, 200], {"a": [1, 1]}, [(15, float("inf"))], "outside faults and their recovery, and the run had 200"),
         ([300], {"a": [1], "b": [None]}, [], "the CPU time of b was not measured"),
         ([300], {"a": [0]}, [], "no CPU time that could be measured"),
     ],
