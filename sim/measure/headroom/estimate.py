@@ -96,7 +96,9 @@ class _Rush(NamedTuple):
 class _Steps:
     """The steps of the record of busy times. ``edges_s`` and ``healthy`` end with the step in which the last driver left."""
 
-    def __init__(self, busy: BusyTimes, faults: Iterable[Period]) -> None:
+    def __init__(self, busy: BusyTimes, faults: Iterable[Period], scale: float) -> None:
+        self.second_s = 1 / scale
+        """A second of the scenario."""
         self.edges_s = [0.0, *busy.ends_s]
         self.periods = [Period(*edges_s) for edges_s in pairwise(self.edges_s)]
         """All steps, also those after the drivers' departure."""
@@ -144,7 +146,7 @@ def headroom(
     ``faults`` has the periods of the faults with their recovery. ``scale`` is the scenario's seconds per second of the
     history.
     """
-    steps = _Steps(busy, faults)
+    steps = _Steps(busy, faults, scale)
     requests = steps.healthy_count(load.recorded_s)
     if requests < WINDOW_REQUESTS_MIN:
         where = " outside faults and their recovery" if requests < len(load.whole.due_s) else ""
@@ -157,9 +159,9 @@ def headroom(
         return Headroom(unmeasured=unmeasured, why_none=f"the CPU time of {listed(silent_nodes)} was not measured")
 
     quiet_periods = list(steps.quiet_periods(load.recorded_s))
-    windows = windows_of(load.whole, steps.edges_s, 1 / scale)
-    whole_peaks = peaks_of(load.whole, load.whole, windows, steps.edges_s, 1 / scale)
-    rush = _hidden_rush(load, steps, scale)
+    windows = windows_of(load.whole, steps.edges_s, steps.second_s)
+    whole_peaks = peaks_of(load.whole, load.whole, windows, steps.edges_s, steps.second_s)
+    rush = _hidden_rush(load, steps)
     rooms = []
     nodes_s = 0.0
     for name, times_s in busy.seconds.items():
@@ -175,7 +177,7 @@ def headroom(
         # Every request gives the nodes work, but a peak of reads gives a writer or the broker none.
         uses = list(resource.uses(load.whole, whole_peaks)) if own is None or name in node_ids else []
         if own is not None:
-            uses += resource.uses(own, peaks_of(own, load.whole, windows, steps.edges_s, 1 / scale))
+            uses += resource.uses(own, peaks_of(own, load.whole, windows, steps.edges_s, steps.second_s))
         if rush is not None and (usual_share := steps.share(times_s, rush.usual_steps)):
             uses.append(_Use(rush.ratio * (usual_share - idle_share), rush.period, is_estimated=True))
         if room := _room(name, uses, idle_share, load.recorded_s, scale):
@@ -212,7 +214,8 @@ class _Resource:
                 continue
             yield _Use(self._share_in(window), window.period, is_estimated=False)
             if period != window.period:
-                yield _Use(self._checked(self._cost_s(window, demand) * per_s, period), period, is_estimated=True)
+                share = self._checked(self._cost_s(window, demand) * per_s, period, demand)
+                yield _Use(share, period, is_estimated=True)
                 if period.count(demand.of_crowds_s) > period.count(demand.due_s) / 2:
                     yield from self._single_steps(period)
 
@@ -229,9 +232,9 @@ class _Resource:
     def _cost_s(self, window: Window, demand: Demand) -> float:
         return self._load_in(window.steps) / max(1, window.period.count(demand.done_s))
 
-    def _checked(self, share: float, period: Period) -> float:
+    def _checked(self, share: float, period: Period, demand: Demand) -> float:
         """Return the estimated share of a peak, with a margin if the peak's steps are too long to show that share."""
-        steps = self._steps.overlapping(period)
+        steps = self._steps.overlapping(demand.with_spill(period, self._steps.second_s))
         if period.length_s < self._steps.periods[steps.start].length_s - ROUNDING_S:
             share *= _MARGIN
         # The peak's work can't exceed all work in its steps.
@@ -246,7 +249,7 @@ class _Resource:
         return self._busy_s[steps.stop] - self._busy_s[steps.start] - self._idle_share * length_s
 
 
-def _hidden_rush(load: Load, steps: _Steps, scale: float) -> _Rush | None:
+def _hidden_rush(load: Load, steps: _Steps) -> _Rush | None:
     """Return the highest rate of arrivals, or number of users, during a fault; None if no drivers came then, or only then.
 
     The requests that were due understate that load, because a fault ends visits early, and keeps users waiting.
@@ -257,14 +260,11 @@ def _hidden_rush(load: Load, steps: _Steps, scale: float) -> _Rush | None:
         levels = load.users
         usual_levels = [users for period, users in levels.items() if not steps.has_fault(period)]
     else:
-        windows = windows_of(load.arrivals, steps.edges_s, 1 / scale)
-        levels = {
-            peak.period: peak.per_s
-            for peak in peaks_of(load.arrivals, load.arrivals, windows, steps.edges_s, 1 / scale)
-        }
-        usual_levels = [
-            period.count(arrivals_s) / period.length_s for period in (steps.periods[n] for n in usual_steps)
-        ]
+        windows = windows_of(load.arrivals, steps.edges_s, steps.second_s)
+        peaks = peaks_of(load.arrivals, load.arrivals, windows, steps.edges_s, steps.second_s)
+        levels = {peak.period: peak.per_s for peak in peaks}
+        usual_periods = (steps.periods[step] for step in usual_steps)
+        usual_levels = [period.count(arrivals_s) / period.length_s for period in usual_periods]
     period = max(filter(steps.has_fault, levels), key=levels.__getitem__, default=None)
     if period is None or not any(usual_levels):
         return None
@@ -275,8 +275,8 @@ def _room(
     name: str, uses: Sequence[_Use], idle_share: float, due_s: Sequence[float], scale: float
 ) -> ResourceRoom | None:
     """Return the room of a resource in its busiest period; None if the load doesn't use the resource."""
-    busiest = max(uses)
-    if busiest.share <= 0 and idle_share < SATURATED:
+    busiest = max(uses, default=None)
+    if busiest is None or (busiest.share <= 0 and idle_share < SATURATED):
         return None
     # A faster clock packs the requests closer together, but heartbeats follow the wall clock.
     load_share = max(0.0, busiest.share) / scale

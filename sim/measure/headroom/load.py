@@ -11,6 +11,8 @@ from sim.measure.columns import Operations, column
 from sim.measure.recording import Recording
 from sim.scenario.quantities import BROKER, WRITER_SUFFIX
 
+_SPILL_S = 0.95
+"""How long a crowd's work may last. It is below a second, because a real crowd is due a moment after its step begins."""
 _HELD_UP_S_MIN = 0.5
 """Shortest wait for a decision, with all retries, that delays a vehicle's later requests noticeably."""
 
@@ -54,6 +56,13 @@ class Demand:
         self.done_s.append(done_s)
         if is_of_crowd:
             self.of_crowds_s.append(due_s)
+
+    def with_spill(self, period: Period, second_s: float) -> Period:
+        """Return a period, lengthened to nearly a second after its last crowd, because that crowd's work goes on."""
+        if not period.count(self.of_crowds_s):
+            return period
+        crowd_s = self.of_crowds_s[bisect_left(self.of_crowds_s, period.until_s) - 1]
+        return Period(period.from_s, max(period.until_s, crowd_s + _SPILL_S * second_s))
 
     def sort(self) -> None:
         """Put the times in order."""

@@ -46,11 +46,7 @@ def windows_of(demand: Demand, edges_s: Sequence[float], second_s: float) -> dic
     for step, period in enumerate(starmap(Period, pairwise(edges_s))):
         if period.count(demand.due_s):
             end = bisect_left(answered, answered[step] + WINDOW_REQUESTS_MIN)
-            if period.count(
-                demand.of_crowds_s
-            ):  # the work of a crowd that comes late in a step goes on in the next step
-                crowd_s = demand.of_crowds_s[bisect_left(demand.of_crowds_s, period.until_s) - 1]
-                end = max(end, bisect_left(edges_s, crowd_s + second_s - ROUNDING_S))
+            end = max(end, bisect_left(edges_s, demand.with_spill(period, second_s).until_s))
             end = min(end, len(edges_s) - 1)
             latest_first = bisect_right(answered, answered[end] - WINDOW_REQUESTS_MIN) - 1
             first = max(0, min(step, latest_first))

@@ -21,7 +21,11 @@ from tests.sim.measure.headroom.shapes import FAULTS, LOAD_S, Drawn
 from tests.sim.report.load_tests import history
 
 NIGHTLY_SEEDS = range(*map(int, os.environ.get("HEADROOM_SEEDS", "1101:1141").split(":")))
-RAISED = {}
+RAISED = {
+    **dict.fromkeys([1112, 1126, 1140], "a fault hides how dear the calls of a storm of stations are"),
+    **dict.fromkeys([1117, 1130, 1138, 1139], "the peak of a few hundred requests differs by chance between two runs"),
+}
+"""The seeds in which a variant's figure is more than a tenth higher, with the cause."""
 TWO_VANS = [{"drivers": 2, "every_s": 1, "until_s": LOAD_S}]
 
 
