@@ -139,6 +139,15 @@ def test_a_real_charge_is_billed_whole(start_wh, step_wh, step_minutes, has_stop
     assert (session_of(point).energy_wh, session_of(point).implausible_wh) == (3 * step_wh, None)
 
 
+@pytest.mark.parametrize(
+    ("start_wh", "samples", "billed_wh"), [(312_000, [314_000, 316_000, 318_000], 6_000), (0, [42_000], 0)]
+)
+def test_a_charge_that_seems_very_short_is_billed_whole_unless_it_is_one_leap(start_wh, samples, billed_wh):
+    point = charged(start_wh, samples, None, step_minutes=1 if start_wh else 0)
+    accepted(point, ReportTransaction("CP1", "t1", (), at(4), "Local", None), at(4))
+    assert session_of(point).energy_wh == billed_wh
+
+
 @pytest.mark.parametrize("stop_wh", [None, 0])
 @pytest.mark.parametrize(("start_wh", "billed_wh"), [(0, 0), (312_000, 26_619)])
 def test_samples_beyond_the_points_power_are_shown_as_implausible(start_wh, billed_wh, stop_wh):
