@@ -23,9 +23,8 @@ def test_it_passes_and_says_so(smoke: FinishedRun) -> None:
     """Plain lines where there is no terminal: no colours, no carriage returns, no spinner."""
     said = smoke.said
     assert (said.code, said.err) == (0, "")
-    addresses = (
-        r"(server\d: http://127\.0\.0\.1:\d+/docs\n){2}The drivers' clock runs .*\n" if smoke.mode == "local" else ""
-    )
+    times = r"The drivers' clock runs .*\nThe run ends when the last vehicle has left, in .* at most .*\n"
+    addresses = r"(server\d: http://127\.0\.0\.1:\d+/docs\n){2}" + times if smoke.mode == "local" else ""
     assert re.match(f"starting the network\n{addresses}driving: ", said.out)
     assert ("\nstopping the network\n" in said.out) == (smoke.mode == "local")
     assert "PASS" in said.out
