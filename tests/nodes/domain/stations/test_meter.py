@@ -1,12 +1,13 @@
 """Start and stop decide a charge's energy where they are plausible; otherwise its samples do."""
 
 import random
+from dataclasses import replace
 from itertools import accumulate
 
 import pytest
 
 from nodes.domain.commands import ReportFault, ReportTransaction
-from nodes.domain.stations.meter import with_register
+from nodes.domain.stations.meter import with_register, within_power
 from tests.nodes.domain.examples import accepted, at, new_point, spec
 from tests.nodes.domain.stations.transactions import begun, session_of
 
@@ -139,13 +140,16 @@ def test_a_real_charge_is_billed_whole(start_wh, step_wh, step_minutes, has_stop
     assert (session_of(point).energy_wh, session_of(point).implausible_wh) == (3 * step_wh, None)
 
 
-@pytest.mark.parametrize(
-    ("start_wh", "samples", "billed_wh"), [(312_000, [314_000, 316_000, 318_000], 6_000), (0, [42_000], 0)]
-)
-def test_a_charge_that_seems_very_short_is_billed_whole_unless_it_is_one_leap(start_wh, samples, billed_wh):
-    point = charged(start_wh, samples, None, step_minutes=1 if start_wh else 0)
+def test_a_charge_that_seems_very_short_is_billed_whole():
+    point = charged(312_000, [314_000, 316_000, 318_000], None, step_minutes=1)
     accepted(point, ReportTransaction("CP1", "t1", (), at(4), "Local", None), at(4))
-    assert session_of(point).energy_wh == billed_wh
+    assert session_of(point).energy_wh == 6_000
+
+
+def test_one_leap_from_0_is_not_billed_in_a_very_short_charge_at_a_fast_point():
+    session = replace(session_of(charged(0, [], None)), max_power_w=300_000)
+    session = with_register(session, session.started_ms + 240_000, 42_000)
+    assert (session.energy_wh, within_power(session).energy_wh) == (42_000, 0)
 
 
 @pytest.mark.parametrize("stop_wh", [None, 0])
