@@ -34,7 +34,7 @@ class FailingNode(Conclusion):
 
     @property
     def excess(self) -> float:
-        """By how much the node's share of errors exceeds the share of the other requests."""
+        """The node's share of errors, minus the share of the other requests."""
         return self.errors / self.requests - self.other_errors / self.other_requests
 
     @property

@@ -274,7 +274,7 @@ class Event[D: BaseModel](Strict):
     pointshash: Annotated[str, Field(max_length=64)] | None = None
     """In a point's state: the hash over the versions that the owner has published, up to and including this state."""
     cluster: Annotated[str, Field(max_length=200)] | None = None
-    """In the public feed, whose topics name no cluster: the sender's cluster. Nodes of 0.16.0 name none."""
+    """The sender's cluster, in the public feed, whose topics name no cluster. Nodes of 0.16.0 name none."""
     data: D
 
 

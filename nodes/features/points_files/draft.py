@@ -153,7 +153,7 @@ class Draft:
     """Name of a tariff that another format gives. Used only if the file has it: earlier versions ignored the name."""
     has_own_price: bool = True
     with_unit: Collection[str] = ()
-    """Those of ``power`` and ``price`` whose cell states the unit, so that no warning doubts the unit."""
+    """The columns, of ``power`` and ``price``, whose cell states the unit, so that no warning doubts the unit."""
     id_made_from: tuple[object, int] | None = None
     """The station and the point's number, if the file doesn't give the point's id itself."""
 

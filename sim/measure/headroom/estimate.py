@@ -51,7 +51,7 @@ class LimitRoom:
     """The room below a stated limit of the nodes."""
 
     name: str
-    """What the limit counts at one node: ``points``, ``points in its view`` or ``stations``."""
+    """The limited quantity of one node: ``points``, ``points in its view`` or ``stations``."""
     bound: int
     factor: float
 
