@@ -161,6 +161,11 @@ class Session:
     """Upper bound on how far the station's clock is behind. None: the clock is right (``nodes.features.stations.transactions.clock``)."""
     is_lag_steady: Annotated[bool | None, Layout(is_public=False, since=12)] = None
     """Whether the station's clock is known to be behind by the whole of ``lag_ms``."""
+    is_untimed: Annotated[bool | None, Layout(is_public=False, since=34)] = None
+    """Whether the charge may have taken longer than its times say, with or without a tariff.
+
+    The station's clock was set back, or a report was dated by its arrival.
+    """
 
     def last_of(self, track: tuple[ChargeState, ...]) -> tuple[int, str]:
         """Return the present state of a track, as a pair of the state's start time and the state."""

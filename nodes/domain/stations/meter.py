@@ -34,8 +34,6 @@ _JITTER_WH = 20
 """Tolerated difference between a meter register that stands still and samples in Wh or hundredths of a kWh."""
 _CLOCK_MS = 60_000
 """Tolerance for stations' rounded timestamps: a step between readings may have taken this much longer than reported."""
-_UNTIMED_MS = 300_000
-"""A whole charge may seem this short: the station's clock stood still, or was ahead, so that a backlog is dated by its arrival."""
 _FROM_ZERO_MS = 86_400_000
 """Maximum time that counts for a step from a register of 0.
 
@@ -133,12 +131,12 @@ def within_power(session: Session) -> Session:
     """Return an ended session whose samples decide the bill, with at most the energy that its point can have delivered.
 
     ``implausible_wh`` shows the rest. After a start at 0, nothing is billed, because the samples may be the total register.
-    A charge that seems very short has no time to judge by, unless its only step is a leap from 0.
+    A charge has no time to judge by if it is ``Session.is_untimed``, or if its station's clock has stood still.
     """
     last_ms = _last_ms(session)
     duration_ms = last_ms - session.started_ms
     possible_wh = plausible_energy_wh(session.max_power_w, duration_ms + _CLOCK_MS, None)
-    is_untimed = duration_ms < _UNTIMED_MS and session.meter_peak_wh != _ONE_LEAP
+    is_untimed = session.is_untimed or duration_ms < _CLOCK_MS
     if session.energy_wh <= possible_wh or is_untimed:
         return session
     if session.meter_start_wh == 0:

@@ -23,6 +23,7 @@ from nodes.features.stations.ocpp.messages import (
 from nodes.features.stations.registry import StationRegistry
 from nodes.ports import Clock
 from nodes.requests.request import Ask, Request
+from nodes.responses.problems import KEY_REUSED, is_problem
 from nodes.responses.response import Response
 from nodes.util.own_commands import ask_until_decided
 
@@ -205,7 +206,8 @@ class Connectors:
             command = replace(command, fault=self._waiting_fault(point_id))
         request = Request(point_id, command, _key_of(command))
         response = await ask_until_decided(self._ask, self._clock, request, retries_max=_TRIES)
-        if response.status >= 400:
+        # A key names one shift of a session's times, so a reused key means that the shift has been made.
+        if response.status >= 400 and not is_problem(response, KEY_REUSED):
             raise TryLater(response.body.decode())
         return response
 

@@ -151,6 +151,7 @@ class SessionRow(Row, table=True):
     states: str | None = Field(default=None, sa_type=JSON_TEXT)
     lag_ms: int | None = None
     is_lag_steady: bool | None = None
+    is_untimed: bool | None = None
 
 
 class ReadingRow(Row, table=True):

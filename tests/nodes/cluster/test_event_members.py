@@ -44,6 +44,7 @@ HIDDEN = {
     "awaits_car",
     "lag_ms",
     "is_lag_steady",
+    "is_untimed",
     "until_ms",
     "skipped_ms",
 }

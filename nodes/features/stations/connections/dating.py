@@ -120,6 +120,8 @@ class Dating:
             written = await in_thread(dialect.read, action, payload, now_ms - shift_ms, is_long=is_large(payload))
             assert isinstance(written, TransactionReport)
             report = await in_thread(shifted_report, written, shift_ms, is_long=is_large(payload))
+        if lag_ms - shift_ms < -RIGHT_MS or lag_ms > NEVER_SET_MS:
+            report = replace(report, is_dated_by_arrival=True)
         if is_doubtful:
             return replace(report, time_doubt=TimeDoubt(doubt_ms, may_be_backlog))
         return replace(report, is_time_unproven=True) if may_be_backlog and lag_ms > RIGHT_MS else report

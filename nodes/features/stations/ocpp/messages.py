@@ -124,6 +124,8 @@ class TransactionReport:
     """How far the report's time may be off, where the node can't tell if the report was delayed or dated by a wrong clock."""
     is_time_unproven: bool = False
     """Whether the report comes late, in a backlog, so that only a later message can show an error of the station's clock."""
+    is_dated_by_arrival: bool = False
+    """Whether the station's clock is ahead or was never set, so that the report's time is that of its arrival."""
 
 
 @statically_frozen

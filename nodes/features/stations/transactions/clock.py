@@ -17,6 +17,7 @@ connected, are dated by their arrival. In these three cases the bill is doubtful
 
 Times that are ahead, or more than a year behind, never get here: ``read_time`` has replaced them by their arrival.
 That dates a backlog too late, so the time offline of a station whose clock is far ahead counts as skipped.
+Such a charge is marked as untimed, also without a tariff.
 """
 
 from dataclasses import replace
@@ -75,6 +76,7 @@ class StationClock:
         self._lags_ms[session.point_id] = lag_ms
         if session.tariff_id is not None and lag_ms > RIGHT_MS:
             await self._note(session, lag_ms)
+        await self._note_if_untimed(session, report)
 
     async def on_measured(self, behind_ms: int) -> None:
         """Move the sessions whose lag has turned out to be an error of the station's clock."""
@@ -88,6 +90,7 @@ class StationClock:
         is_end = report.phase is Phase.ENDED
         if not session.is_open or not (report.readings or is_end):
             return report
+        await self._note_if_untimed(session, report)
         now_ms = self._clock.now_ms()
         at_ms = _time_of(report)
         is_first_sample = report.phase is Phase.UPDATED and session.metered_ms is None
@@ -136,6 +139,13 @@ class StationClock:
             how = self._taken_out(session, step_ms, at_ms) if is_empty(step_ms) else {}
             await self._note(session, lag_ms - step_ms, until_ms=max(last_ms, at_ms - step_ms), **how)
         return report
+
+    async def _note_if_untimed(self, session: Session, report: TransactionReport) -> None:
+        """Mark a session that may seem shorter than it was, so that its bill isn't limited by its duration."""
+        has_risen = bool(report.readings) and report.readings[-1][1] > (session.meter_stop_wh or 0)
+        is_set_back = has_risen and _time_of(report) < (session.metered_ms or session.started_ms) - RIGHT_MS
+        if (report.is_dated_by_arrival or is_set_back) and not session.is_untimed:
+            await self._note(session, session.lag_ms or 0, is_lag_steady=bool(session.is_lag_steady), is_untimed=True)
 
     async def _skip_told_leap(self, session: Session, last_ms: int, at_ms: int) -> None:
         """Skip the step of a station that takes the node's time late, when the session's skipped time is already over."""

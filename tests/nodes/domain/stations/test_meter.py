@@ -140,10 +140,10 @@ def test_a_real_charge_is_billed_whole(start_wh, step_wh, step_minutes, has_stop
     assert (session_of(point).energy_wh, session_of(point).implausible_wh) == (3 * step_wh, None)
 
 
-def test_a_charge_that_seems_very_short_is_billed_whole():
-    point = charged(312_000, [314_000, 316_000, 318_000], None, step_minutes=1)
-    accepted(point, ReportTransaction("CP1", "t1", (), at(4), "Local", None), at(4))
-    assert session_of(point).energy_wh == 6_000
+@pytest.mark.parametrize(("is_untimed", "billed_wh"), [(True, 6_000), (None, 880)])
+def test_only_an_untimed_charge_may_exceed_the_points_power(is_untimed, billed_wh):
+    session = session_of(charged(312_000, [314_000, 316_000, 318_000], None, step_minutes=1))
+    assert within_power(replace(session, is_untimed=is_untimed)).energy_wh == pytest.approx(billed_wh, abs=10)
 
 
 def test_one_leap_from_0_is_not_billed_in_a_very_short_charge_at_a_fast_point():

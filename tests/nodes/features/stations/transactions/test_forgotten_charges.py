@@ -1,7 +1,9 @@
 """A station that has forgotten its transaction, or never reports the end, doesn't block its point."""
 
+import os
 from asyncio import sleep
 from pathlib import Path
+from random import Random
 
 import pytest
 
@@ -94,6 +96,35 @@ def test_a_backlog_without_a_stop_ends_after_its_last_reading(tmp_path: Path, ve
         await sleep(60)
         session = await place.session(session_id)
         assert (session["status"], session["energy_wh"]) == ("COMPLETED", 2_500)
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("seed", range(int(os.environ.get("BACKLOG_SEEDS", "12"))))
+def test_a_true_charge_without_a_stop_is_billed_whole_whatever_its_clock_says(tmp_path: Path, seed: int) -> None:
+    """An hour at 6 kW arrives as a backlog, at any pace, and the node may restart before the charge is closed."""
+    draw = Random(seed)
+    ahead_s = draw.choice([0, draw.randint(1_800, 7_200), draw.randint(7_200, 200_000), -20 * 365 * 86_400])
+    set_back_s = draw.choice([0, 0, 3_000])
+    start_wh = draw.choice([0, 312_000])
+
+    async def story(place: VirtualSite) -> None:
+        box = await place.box(draw.choice(VERSIONS))
+        await box.begin(register=start_wh, ago_s=3_700 - ahead_s)
+        session_id = (await place.point())["session_id"]
+        ago_s = 3_700 - ahead_s
+        for number in range(1, 7):
+            await sleep(pause_s := draw.randint(1, 120))
+            ago_s += pause_s - 600 + (set_back_s if number == 2 else 0)
+            await box.meter(start_wh + 1_000 * number, ago_s=ago_s)
+        if draw.random() < 0.5:
+            await place.restart()
+            box.connect()
+            await sleep(11)
+        await box.shows("Available")
+        await sleep(3_600)
+        session = await place.session(session_id)
+        assert (session["status"], session["energy_wh"]) == ("COMPLETED", 6_000)
 
     play(tmp_path, story)
 
