@@ -1,21 +1,12 @@
 """The interface to what differs between SQLite and PostgreSQL."""
 
 from contextlib import AbstractContextManager
-from enum import Enum, auto
 from typing import Protocol
 
 from sqlalchemy import Connection
 
 from nodes.errors import StoreError
 from nodes.store.batch import BatchWriter
-
-
-class Rollback(Enum):
-    """Whether a database has gone back to an earlier state since the node's last start."""
-
-    NONE = auto()
-    POSSIBLE = auto()
-    CERTAIN = auto()
 
 
 class Medium(Protocol):
@@ -39,8 +30,11 @@ class Medium(Protocol):
     def make_room(self, connection: Connection) -> None:
         """Create what must exist before the tables do, such as a schema."""
 
-    def notice_rollback(self, connection: Connection) -> Rollback:
-        """Return whether another program has put an earlier state in place. The start has already raised the epoch."""
+    def place(self, connection: Connection) -> str:
+        """Return a text that stays the same only while no copy of the files can have replaced the database, or ``""``."""
+
+    def notice_dump(self, connection: Connection) -> bool:
+        """Return whether the tables were restored from a dump since the last call."""
 
     def batches(self, connection: Connection, node_id: str, epoch: int) -> BatchWriter:
         """Return a batch writer on the writing connection, which is used for nothing else afterwards."""

@@ -297,8 +297,11 @@ class StoreLock(NodeFault):
     kind: Literal["store_lock"]
 
 
+LostPart = Literal["changes", "database", "folder"]
+
+
 class Restore(NodeFault):
-    """A node is restored from an outdated backup.
+    """A node is restored from an outdated backup, or loses its database.
 
     The backup is made at ``at_s``. ``for_s`` later the node's machine is lost, and the node restarts with the backup.
     After ``old_s`` the operator notices, and restores the right database. Changes that the node acknowledged meanwhile
@@ -308,6 +311,10 @@ class Restore(NodeFault):
     kind: Literal["restore"]
     old_s: Annotated[float, Field(gt=0, le=3_600, allow_inf_nan=False)] = 60
     """How long the node runs on the outdated database."""
+    loses: LostPart = "changes"
+    """What the node loses: the ``changes`` since the backup, its ``database``, or its whole ``folder`` with the witness.
+    After the latter two, the node starts without a backup.
+    """
 
 
 class Move(NodeFault):

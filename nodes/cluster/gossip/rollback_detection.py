@@ -66,6 +66,8 @@ class RollbackDetector:
         self.checks = 0
         self.forked: str | None = None
         """The evidence that this node's database is an outdated copy, so that the node must not serve; else None."""
+        self.seen_ver = 0
+        """The length of the longest history of this node that a peer of its company has reported."""
         self._node_id = node_id
         self._clock = clock
         self._peers = peers
@@ -94,6 +96,7 @@ class RollbackDetector:
                     node.node_id, f"it has seen a longer history of this node, to {position}"
                 ):
                     weight_sum += weight(node, seen.vouched)
+                    self.seen_ver = max(self.seen_ver, seen.ver)
                     evidence.append(f"{node.node_id} has seen {position}")
         if weight_sum >= WEIGHT_NEEDED and self.forked is None:
             self.forked = f"it is at epoch {epoch}, ver {ver}, and {', '.join(evidence)}"

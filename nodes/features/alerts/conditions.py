@@ -298,8 +298,8 @@ _SENTENCES = {
         "since its start. Start one of those nodes"
     ),
     AlertKind.DATABASE_RESTORED: (
-        "Node {subject} was restored from a backup, or has lost its write-ahead log, and has its data of {details.fault}. "
-        "Check the bookings, cards, blocks, tariffs and bills since then, and dismiss this alert"
+        "Node {subject} may have lost all changes since {details.fault}, because its database was restored, deleted, or "
+        "can't be proven to be the latest. Check the bookings, cards, blocks, tariffs and bills since then, and dismiss this alert"
     ),
     AlertKind.TASK_FAILING: "The background task {subject} keeps failing; the node's log has the error",
     AlertKind.FOREIGN_CLAIM: "{subject} says that {details.fault}; stop this node if it runs twice, or on an old copy",

@@ -51,6 +51,10 @@ class PostgresBatchWriter:
         self._cursor.execute(_CALL, (self._node_id, self._epoch, batch), prepare=True)
         self._check_commit()
 
+    def stop_waiting(self) -> None:
+        """Let further commits return without waiting for the synchronous standby, which may be down."""
+        self._cursor.execute("set synchronous_commit = local")
+
 
 def _json(statement: Statement, rows: list[Sequence[Any]]) -> str:
     names = list(statement.parameters)

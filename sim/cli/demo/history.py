@@ -291,7 +291,7 @@ class _Store:
         self._database = database
 
     def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
-        return self._database.open(now_ms, loaders)
+        return self._database.open(now_ms, loaders, id_epoch=1)
 
     async def append(self, batch: Batch) -> None:
         self._database.append(batch)

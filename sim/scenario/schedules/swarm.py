@@ -14,6 +14,7 @@ lost broker         in a fifth of the seeds one node can't reach the broker for 
 single fault        in a fifth of the seeds one fault lasts five minutes, without other faults, so that the audit can check
                     P7's time limits: a node is down, the broker is lost, or nodes are cut apart
 old backup          in 4 % of the seeds a node restarts from a backup that is 15 to 30 minutes old, without other faults.
+                    In half of these seeds the node has lost its database or its folder instead.
                     A booking right after the backup makes the backup lack a change that the peers have confirmed.
                     With companies, only a node whose company has a second node, which stops the outdated node
 network, disk       one of a few profiles each, from a rack to another continent, from NVMe to a disk with long pauses
@@ -169,6 +170,7 @@ _LEAP_FROM_S = 300.0
 """Earliest leap, unless the run is short. A new database has no trusted time with which a node could compare its clock."""
 _LEAP_FOR_S = (30.0, 900.0)
 _OLD_BACKUP_SHARE = 0.04
+_LOSSES = ("changes", "changes", "database", "folder")
 _OLD_BACKUP_AT_S = (600.0, 2_400.0)
 _OLD_BACKUP_AGE_S = (900.0, 1_800.0)
 _LONG_SEED_S = 4_200.0
@@ -284,7 +286,7 @@ def _party(randomness: Randomness, given: Json) -> Json:
 
 
 def _old_backup(randomness: Randomness, scenario: Scenario, virtual: Json, node_ids: list[str]) -> list[Json]:
-    """Return the only fault of a run in which a node restarts from an old backup, and adjust ``virtual`` for the run.
+    """Return the only fault of a run in which a node restarts from an old backup or none, and adjust ``virtual`` for the run.
 
     There are no other faults, because a node that cannot reach any peer rightly serves on an old backup.
     """
@@ -299,7 +301,8 @@ def _old_backup(randomness: Randomness, scenario: Scenario, virtual: Json, node_
     virtual |= _HEALTHY_WORLD
     virtual.pop("archive_fault_share", None)
     virtual["limits"] = {**virtual.get("limits", {}), "attest_events": 1}
-    return [{"at_s": round(at_s, 3), "kind": "restore", "for_s": round(age_s, 3), "node": node}]
+    loses = rng.choice(_LOSSES)
+    return [{"at_s": round(at_s, 3), "kind": "restore", "for_s": round(age_s, 3), "node": node, "loses": loses}]
 
 
 def _single_fault(randomness: Randomness, scenario: Scenario, virtual: Json) -> list[Json]:

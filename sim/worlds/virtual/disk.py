@@ -9,7 +9,7 @@ import asyncio
 import shutil
 import sqlite3
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
 from contextvars import Context
 from pathlib import Path
@@ -17,6 +17,7 @@ from random import Random
 from tempfile import TemporaryDirectory
 from typing import Protocol
 
+from nodes.domain.ids import ID_EPOCHS
 from nodes.domain.timekeeping import ClockMark
 from nodes.errors import StoreFull
 from nodes.ports import Batch, Loader, Recovered
@@ -24,7 +25,9 @@ from nodes.store.batch import rows_of
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.batch_writer import SqliteBatchWriter
 from nodes.store.sqlite.file import FLEETING
+from nodes.store.witness import Witness
 from sim.engine.loop import VirtualLoop
+from sim.scenario.faults import LostPart
 from sim.scenario.virtual import Virtual
 from sim.worlds.virtual.cpu import Cpu, complete
 from sim.worlds.virtual.disk_contents import DiskContents
@@ -49,7 +52,7 @@ class WritableDatabase(Protocol):
 
     path: Path
 
-    def append(self, batch: Batch) -> None:
+    def append(self, batch: Batch) -> object:
         """Write a batch."""
 
     def close(self) -> None:
@@ -133,6 +136,13 @@ def _with_holes(written: bytes, rng: Random) -> bytes:
     )
 
 
+def id_epochs(rng: Random) -> Iterator[int]:
+    """Yield the number in the ids of each of a node's starts. The very first start has short ids, such as ``r1-3``."""
+    yield 1
+    while True:
+        yield rng.choice(ID_EPOCHS)
+
+
 _FLUSH_RECORDS = 2_000
 """Number of durable records that are buffered in memory before being written to the database file.
 
@@ -158,7 +168,13 @@ class VirtualDisk:
         *,
         answer_retention_s: int,
         cpu: Cpu | None = None,
+        starts: Iterator[int] | None = None,
     ) -> None:
+        """``starts`` are the ``id_epochs`` of the node, which all its machines share."""
+        self.witness = Witness()
+        self._witness_at_backup = Witness()
+        self._current_witness = Witness()
+        self._starts = starts or id_epochs(Random(node_id))  # noqa: S311 - a simulation
         self.cpu = cpu
         """The machine's CPU; None: computing takes no time."""
         self.counts: Counter[str] = Counter()
@@ -182,6 +198,12 @@ class VirtualDisk:
         self._synced_s = 0.0
         self._durable = Batch()
         self._backup, self._current = (self.database.path.with_suffix(end) for end in (".backup", ".right"))
+
+    def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
+        """Open the database for a new process, and return the recovered state."""
+        recovered = self.database.open(now_ms, loaders, self.witness, next(self._starts))
+        self.contents.load(self.database.path)
+        return recovered
 
     async def finished(self) -> None:
         """Wait until the current commit is durable or has failed."""
@@ -227,7 +249,7 @@ class VirtualDisk:
     def flush(self) -> None:
         """Write the buffered durable records into the database file."""
         if len(self._durable):
-            self.database.append(self._durable)
+            self.database.confirm(self._durable, self.database.append(self._durable))
             self._durable = Batch()
 
     def drop(self) -> None:
@@ -255,6 +277,7 @@ class VirtualDisk:
     def back_up(self) -> None:
         """Save the database's current state as the backup."""
         self._copy(self._backup)
+        self._witness_at_backup = Witness(self.witness.position)
 
     def copy_to(self, folder: Path, rng: Random) -> str | None:
         """Copy the database, as it is on disk now, into another folder.
@@ -275,22 +298,31 @@ class VirtualDisk:
             copy = SqliteDatabase(Path(folder), self._node_id, answer_retention_s=retention_s, settings=FLEETING)
             self._copy(copy.path)
             with closing(copy):
-                return copy.open(now_ms, loaders)
+                return copy.open(now_ms, loaders, Witness(self.witness.position))
 
-    def install_backup(self) -> None:
-        """Set the current database aside and put the backup in its place. No process may use the database meanwhile."""
+    def lose(self, what: LostPart) -> bool:
+        """Set the current database aside, and leave the backup or no database. No process may use it meanwhile.
+
+        Returns whether events are lost. A backup that lacks no event comes with the witness of its time.
+        """
+        last_event = _last_event(self.database.path)  # also applies a torn log, which must not meet another file
         self.database.path.rename(self._current)
+        self._current_witness = Witness(self.witness.position)
+        if what == "folder":
+            self.witness = Witness()
+        if what != "changes":
+            return True
         self._backup.rename(self.database.path)
+        is_outdated = _last_event(self.database.path) != last_event
+        if not is_outdated:
+            self.witness = self._witness_at_backup
+        return is_outdated
 
     def restore_current(self) -> None:
-        """Undo ``install_backup``: put the original database back, and discard the backup and all changes to the
-        backup.
-        """
+        """Undo ``lose``: put the original database and its witness back, and discard all changes since."""
+        _last_event(self.database.path)  # as in ``lose``
         self._current.rename(self.database.path)
-
-    def is_backup_outdated(self) -> bool:
-        """Whether the database has events that the backup lacks. No process may use the database meanwhile."""
-        return _last_event(self.database.path) != _last_event(self._backup)
+        self.witness = self._current_witness
 
     def _copy(self, path: Path) -> None:
         self.flush()

@@ -243,8 +243,7 @@ class FaultInjector:
             if host.disk.database.path != backed_up.disk.database.path:
                 host = backed_up
             with _kept_down(host):
-                is_outdated = host.disk.is_backup_outdated()
-                host.disk.install_backup()
+                is_outdated = host.disk.lose(fault.loses)
             await asyncio.sleep(fault.old_s)
             with _kept_down(host):
                 # A node rightly serves on a backup that lacks nothing, so that backup has become the right database.

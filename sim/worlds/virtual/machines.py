@@ -19,7 +19,7 @@ from sim.scenario.quantities import BROKER, SHARED_CORES, WRITER_SUFFIX
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.cpu import Cores, Cpu, points_near
-from sim.worlds.virtual.disk import VirtualDisk
+from sim.worlds.virtual.disk import VirtualDisk, id_epochs
 from sim.worlds.virtual.host import Host, SharedServices
 from sim.worlds.virtual.network import machine_name, machine_number, url_of
 
@@ -78,6 +78,7 @@ class Machines:
         self._points_near = points_near(city)
         self.hosts = shared.hosts
         self.all: dict[str, Host] = {}
+        self._starts = {node_id: id_epochs(shared.randomness.stream("ids", node_id)) for node_id in city.node_ids}
         for node_id in city.node_ids:
             self._add(node_id, 1, folder)
 
@@ -96,6 +97,7 @@ class Machines:
         folder.mkdir()
         copied = old.disk.copy_to(folder, self._shared.randomness.stream("copy", machine_name(node_id, number)))
         new = self._add(node_id, number, folder, old.url if keeps_address else None)
+        new.disk.witness.position = old.disk.witness.position
         if copied is not None:
             new.disk.counts[f"copy_{copied}"] += 1
         new.start_later()
@@ -203,6 +205,7 @@ class Machines:
             randomness.stream("disk", machine),
             answer_retention_s=limits.answer_retention_s,
             cpu=cpu,
+            starts=self._starts[node_id],
         )
         schedulers = own_schedulers(self._city, node_id)
         config = NodeConfig(node_id, cluster=CLUSTER, limits=limits, schedulers=schedulers)

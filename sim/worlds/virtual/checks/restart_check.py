@@ -14,7 +14,7 @@ from sim.worlds.virtual.disk import VirtualDisk
 
 MAY_DIFFER = {
     "epoch": "every start raises the epoch",
-    "id_offset": "a start derives the offset from its own epoch",
+    "id_offset": "every start draws the number in its ids",
     "start_time": "only a start reads the stored time",
     "restored_ms": "a start sets this time anew",
     "station_changed_ms": "a start sets this time anew",

@@ -77,7 +77,7 @@ class Quay(VirtualSite):
 
     async def restore(self):
         await self.node.stop()
-        self._disk.install_backup()
+        self._disk.lose("changes")
         await self.start()
 
     def back_up(self):

@@ -107,7 +107,7 @@ class Garage:
     def restore(self) -> None:
         """Give the stopped node its backup, as ``recarga restore`` does."""
         self._disk.close()
-        self._disk.install_backup()
+        self._disk.lose("changes")
         with closing(sqlite3.connect(self._disk.database.path)) as connection, connection:
             record_restore(connection, datetime.fromtimestamp(self.clock.now_ms() / 1000, UTC))
 
