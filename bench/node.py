@@ -43,7 +43,8 @@ def node(
         file = points_file(Path(folder), points)
         argv = [sys.executable, "-P", "-m", "nodes", "node", "--id", "server1", "--port", str(port)]
         argv += ["--points", str(file), *arguments]
-        argv += ["--data", folder] if server is None else ["--database-url", server.new_database(f"node_{port}")]
+        argv += ["--data", folder]
+        argv += [] if server is None else ["--database-url", server.new_database(f"node_{port}")]
         argv += [] if broker is None else ["--broker", f"mqtt://127.0.0.1:{broker}"]
         helper_cpu_s = nothing_else if server is None else server.cpu_s
         requests = partial(new_requests, itertools.count(), among or points)

@@ -76,7 +76,8 @@ def _measure(folder: Path, url: URL | None, charges: int, options: Options) -> I
     now_ms = int(time.time() * 1000)
     argv = [sys.executable, "-m", "nodes", "node", "--id", "server1", "--port", str(port)]
     argv += ["--points", str(points_file(folder, _POINTS))]
-    argv += ["--data", str(folder)] if url is None else ["--database-url", url.render_as_string(hide_password=False)]
+    argv += ["--data", str(folder)]
+    argv += [] if url is None else ["--database-url", url.render_as_string(hide_password=False)]
     with running(argv, port):
         _ask(port, {})  # the node has created its database
     engine = create_engine(url or f"sqlite:///{folder}/server1.db", isolation_level="AUTOCOMMIT")

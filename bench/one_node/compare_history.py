@@ -47,7 +47,10 @@ def run(options: Options, points: int = 100, days: int = 365) -> Result:
         write_history(places[1], points, 0)
         retention = ["--keep-history", f"{max(days // 12, 7)}d", "--archive"]
         nodes = {
-            name: [*_database(place), *([*retention, str(folder / f"archive{at}")] if pair is _PAIRS[1] else [])]
+            name: [
+                *_database(place, folder / f"witness{at}"),
+                *([*retention, str(folder / f"archive{at}")] if pair is _PAIRS[1] else []),
+            ]
             for pair in _PAIRS
             for at, (name, place) in enumerate(zip(pair, places, strict=True))
         }
@@ -79,10 +82,10 @@ def run(options: Options, points: int = 100, days: int = 365) -> Result:
     return Result(f"{days} days of {points} chargers", rows, ratios, notes)
 
 
-def _database(place: Path | URL) -> list[str]:
+def _database(place: Path | URL, witness: Path) -> list[str]:
     if isinstance(place, Path):
         return ["--data", str(place)]
-    return ["--database-url", place.render_as_string(hide_password=False)]
+    return ["--data", str(witness), "--database-url", place.render_as_string(hide_password=False)]
 
 
 def _command(arguments: Sequence[str]) -> tuple[list[str], int]:

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack
 from itertools import count
 from statistics import median
+from tempfile import TemporaryDirectory
 from urllib.error import HTTPError
 
 from sqlalchemy import make_url
@@ -52,11 +53,12 @@ def _measure(server: Postgres, points: int, each: int, rounds: int) -> Row:
     serial = count()
     times_s: dict[str, list[float]] = {name: [] for name in _SIGNALS}
     with ExitStack() as stack:
+        folder = stack.enter_context(TemporaryDirectory(prefix="recarga-node-"))
 
         def start() -> Server:
             port = free_port()
             argv = [sys.executable, "-m", "nodes", "node", "--id", "server1", "--standby", "--port", str(port)]
-            return stack.enter_context(running([*argv, "--database-url", url], port))
+            return stack.enter_context(running([*argv, "--data", folder, "--database-url", url], port))
 
         serving = start()
         _reserve(serving, serial)

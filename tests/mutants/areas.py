@@ -35,6 +35,7 @@ PROTECTED = {
         "nodes/features/timekeeping",
         "nodes/util/trusted_clock.py",
     ],
+    "restores": ["nodes/store/restores.py", "nodes/store/witness.py"],
     "the order of changes": [
         "nodes/actors/deadlines.py",
         "nodes/actors/idempotency_cache.py",

@@ -28,6 +28,11 @@ POINT = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1, "cu
 NODE = ("node", "--id", "server1", "--port", "0", "--log-level", "debug")
 
 
+@pytest.fixture(autouse=True)
+def _own_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("RECARGA_DATA", str(tmp_path))
+
+
 def command(*more: str) -> list[str]:
     return [sys.executable, "-m", "nodes", *NODE, *more]
 

@@ -44,13 +44,17 @@ PLACED = POINT | {"location": {"lat": -8.0, "lon": -34.9}}
 
 
 @pytest.fixture
-async def start() -> AsyncIterator[Callable[[str], Any]]:
+async def start(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Callable[[str], Any]]:
     """Starts a process with ``--standby``, which listens when this returns."""
     async with AsyncExitStack() as stack, aiohttp.ClientSession() as http:
 
         async def start_one(url: str) -> Process:
             command = [sys.executable, "-m", "nodes", "node", "--id", "server1", "--port", "0", "--json"]
-            env = {"RECARGA_DATABASE_URL": url, "RECARGA_STANDBY": "1"}
+            env = {
+                "RECARGA_DATABASE_URL": url,
+                "RECARGA_STANDBY": "1",
+                "RECARGA_DATA": str(tmp_path_factory.mktemp("data")),
+            }
             return Process(*await stack.enter_async_context(started(command, env)), http)
 
         yield start_one

@@ -46,12 +46,12 @@ async def node_with_a_point(tmp_path):
         await client.create()
 
 
-@pytest.mark.parametrize("kept", [(".db",), (".db", ".lock", ".db-stamp")])
+@pytest.mark.parametrize("kept", [(".db",), (".db", ".lock", ".witness")])
 async def test_a_lost_log_opens_an_alert_and_no_id_is_given_twice(tmp_path, caplog, kept):
     first, first_ids = await killed(tmp_path)
     keep_only(first, *kept)
     second, second_ids = await killed(tmp_path, first.name)
-    assert "write-ahead log is missing" in caplog.text
+    assert "acknowledged changes may be lost" in caplog.text
     keep_only(second, *kept)
     async with running_node(second) as client:
         assert await alerts(client) == ["database_restored"]

@@ -246,7 +246,7 @@ AS_SCHEMA_15 = """
     drop index card_driver, driver_notice_driver, invitation_holder, journal_driver;
     drop index idempotency_key_driver, idempotency_key_caller;
     drop table clock_mark, clock_step, restore, known_node, load_test, restore_mark;
-    alter table node drop is_sample, drop id_epoch;
+    alter table node drop is_sample, drop id_epoch, drop commits, drop open_at;
     alter table station drop clock_shift_ms;
     alter table station drop suspected_lag_ms;
     alter table station drop without_credentials;

@@ -30,7 +30,7 @@ async def test_a_database_its_log_its_backup_and_the_restored_copy_are_private(t
         await client.create()
         back_up(tmp_path / "server1.db", tmp_path / "copy.db")
         assert modes(tmp_path, "*.db*") == dict.fromkeys(
-            ("server1.db", "server1.db-wal", "server1.db-shm", "server1.db-stamp", "copy.db"), 0o600
+            ("server1.db", "server1.db-wal", "server1.db-shm", "server1.witness", "copy.db"), 0o600
         )
     with (tmp_path / "copy.db").open("rb") as copy:
         restore(copy, tmp_path / "drill/server1.db", datetime.now(UTC))
@@ -46,7 +46,6 @@ async def test_a_start_closes_a_database_that_everybody_can_read(tmp_path, befor
         path.chmod(before)
     async with running_node(tmp_path):
         found = modes(tmp_path, "*.db*")
-    found.pop("server1.db-stamp", None)  # the writer creates this private file a moment after the start
     assert set(found.values()) == {after}
 
 

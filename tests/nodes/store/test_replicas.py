@@ -3,6 +3,7 @@
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 import pytest
@@ -48,8 +49,9 @@ def wait_for(primary: Postgres, standbys: str) -> None:
 
 
 async def start(url: URL, **changes: Any) -> None:
-    async with running(Settings(NodeConfig("server1"), port=0, database=url, **changes)):
-        pass
+    with TemporaryDirectory() as folder:
+        async with running(Settings(NodeConfig("server1"), port=0, data=Path(folder), database=url, **changes)):
+            pass
 
 
 @pytest.mark.parametrize("standby", [False, True])

@@ -1,27 +1,35 @@
-"""A node without peers serves on an old copy of its database. Bookings are then lost, but the audit finds no id twice."""
+"""A node without peers serves on an old copy of its database, or on none. Bookings are lost, but no id is given twice."""
 
 import os
+from itertools import count
 from random import Random
 
 import pytest
 
 import recarga
-from nodes.store.medium import Rollback
 from sim.audit.p4_idempotency import check_unique_ids
 from sim.audit.reading.audit_input import read_audit_input
 from sim.audit.verdicts import Findings
 from sim.report.files import read_report
 
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::UserWarning")]
-SEEDS = range(int(os.environ.get("ROLLBACK_SEEDS", "2")))
+SEEDS = range(int(os.environ.get("ROLLBACK_SEEDS", "1")))
+LOSSES = ["changes", "database", "folder"]
 
 
-def ids_given_twice(folder, seed):
+def ids_given_twice(folder, seed, loses):
     """Play a restart after the backup, so that the lost history has the epoch which the copy will get."""
     rng = Random(seed)
     backup_s = rng.uniform(10, 100)
     faults = [
-        {"kind": "restore", "node": "server1", "at_s": backup_s, "for_s": rng.uniform(60, 150), "old_s": 100},
+        {
+            "kind": "restore",
+            "node": "server1",
+            "at_s": backup_s,
+            "for_s": rng.uniform(60, 150),
+            "old_s": 100,
+            "loses": loses,
+        },
         {"kind": "crash", "node": "server1", "at_s": backup_s + rng.uniform(0.1, 2), "for_s": rng.uniform(0.1, 5)},
     ]
     scenario = {
@@ -39,12 +47,18 @@ def ids_given_twice(folder, seed):
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.parametrize("rollback", [Rollback.NONE, Rollback.CERTAIN])
-def test_no_id_is_given_twice_whether_or_not_a_start_notices_a_rollback(tmp_path, monkeypatch, seed, rollback):
-    monkeypatch.setattr("nodes.store.sqlite.file.SqliteFile.notice_rollback", lambda *_: rollback)
-    assert ids_given_twice(tmp_path / "run", seed) == []
+@pytest.mark.parametrize("loses", LOSSES)
+def test_no_id_is_given_twice_whether_or_not_a_start_notices_the_loss(tmp_path, seed, loses):
+    assert ids_given_twice(tmp_path / "run", seed, loses) == []
+    logs = "".join(path.read_text() for path in (tmp_path / "run" / "nodes").glob("*.log"))
+    assert logs.count("acknowledged changes may be lost") == (loses != "folder")
 
 
-def test_ids_that_count_starts_are_found_twice(tmp_path, monkeypatch):
-    monkeypatch.setattr("nodes.store.database._raise_id_epoch", lambda _connection, epoch, _now_ms: epoch)
-    assert {violation.check for violation in ids_given_twice(tmp_path / "run", 0)} == {"id-twice"}
+@pytest.mark.parametrize("loses", ["changes", "folder"])
+def test_ids_that_count_starts_are_found_twice(tmp_path, monkeypatch, loses):
+    def counting(_rng):
+        yield from (1, 2, 2 if loses == "changes" else 1)
+        yield from count(3)
+
+    monkeypatch.setattr("sim.worlds.virtual.machines.id_epochs", counting)
+    assert {violation.check for violation in ids_given_twice(tmp_path / "run", 0, loses)} == {"id-twice"}

@@ -141,7 +141,7 @@ class KillCycles:
         ]
         points.write_bytes(orjson.dumps({"points": entries}))
         nodes = str(self.folder / "nodes")
-        place = ["--data", nodes] if self.database_url is None else ["--database-url", self.database_url]
+        place = ["--data", nodes, *([] if self.database_url is None else ["--database-url", self.database_url])]
         return ["node", "--id", NODE, "--port", str(port), *place, "--points", str(points)]
 
     def _client(self, target: HttpTarget, file: BinaryIO) -> FleetClient:

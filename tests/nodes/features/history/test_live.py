@@ -100,9 +100,8 @@ async def test_a_restored_backup_makes_the_same_files_again(tmp_path: Path) -> N
 async def test_kills_lose_and_repeat_no_row(place: Path | URL, tmp_path: Path) -> None:
     written = await write_history(place, [50, 45, 40, 5], readings=250)
     archive = tmp_path / "archive"
-    where = (
-        ["--data", str(place)] if isinstance(place, Path) else ["--database-url", URL.render_as_string(place, False)]
-    )
+    where = ["--data", str(place if isinstance(place, Path) else tmp_path)]
+    where += [] if isinstance(place, Path) else ["--database-url", URL.render_as_string(place, False)]
     command = [sys.executable, "-m", "nodes", "node", "--id", "server1", "--port", "0", "--json", *where]
     command += ["--keep-history", "30d", "--archive", str(archive)]
     async with started(command):  # killed while it writes the second file, or soon after

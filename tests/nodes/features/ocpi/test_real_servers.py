@@ -71,7 +71,11 @@ async def test_from_the_handshake_to_a_credit_through_a_kill(new_database, tls, 
     base = f"https://127.0.0.1:{port}"
     files = ["--tls-cert", str(tmp_path / "party/cert.pem"), "--tls-key", str(tmp_path / "party/key.pem")]
     command = [sys.executable, "-m", "nodes", "node", "--id", "server1", "--port", str(port), "--json", *files]
-    env = {"RECARGA_DATABASE_URL": new_database(), "SSL_CERT_FILE": str(tmp_path / "party/ca.pem")}
+    env = {
+        "RECARGA_DATABASE_URL": new_database(),
+        "RECARGA_DATA": str(tmp_path),
+        "SSL_CERT_FILE": str(tmp_path / "party/ca.pem"),
+    }
     trust = ssl.create_default_context(cafile=env["SSL_CERT_FILE"])
     async with serving(handle, tls) as party_port, aiohttp.ClientSession() as http:
         north.base = f"https://127.0.0.1:{party_port}"

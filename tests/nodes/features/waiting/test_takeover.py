@@ -34,10 +34,11 @@ async def read(node, path):
     return body
 
 
-async def test_the_standby_keeps_the_order_and_sends_the_mail_that_was_due(new_database):
+async def test_the_standby_keeps_the_order_and_sends_the_mail_that_was_due(new_database, tmp_path):
     async with AsyncExitStack() as stack, aiohttp.ClientSession() as http, serving() as (inbox, mail_port):
         env = {
             "RECARGA_DATABASE_URL": new_database(),
+            "RECARGA_DATA": str(tmp_path),
             "RECARGA_STANDBY": "1",
             "RECARGA_MAIL_URL": f"smtp://127.0.0.1:{mail_port}",
             "RECARGA_MAIL_FROM": "bays@works.example",
