@@ -14,6 +14,7 @@ services:
       RECARGA_TRUSTED_PROXIES: ${RECARGA_SUBNET:-172.29.90.0/24}
       RECARGA_KEEP_HISTORY: ${RECARGA_KEEP_HISTORY:-} # such as 400d
       RECARGA_ARCHIVE: /data/archive
+    # /data also holds the witness, which both processes share
     volumes: ["../data:/points:ro,z", "archive:/data", "server1-access:/run/recarga:ro", "postgres-access:/run/postgres:ro"]
     healthcheck: # a standby is healthy, and never ready
       test: [CMD, python, -m, nodes.healthcheck, "http://localhost:9000/healthz"]

@@ -29,6 +29,12 @@ resources:
 # address, and share its limits. Any pod in these networks can claim another address.
 trustedProxies: [] # [10.244.0.0/16]
 
+# Each process's volume for one small file, by which it tells a failover from a restore (docs/guides/back_up_and_restore.md).
+# Kubernetes can't change these values for an installed node.
+witness:
+  size: 1Gi # the least that many providers offer; "": no volume, so the file is lost with its pod
+  storageClass: "" # by default, the cluster's default class
+
 history:
   keep: "" # such as 400d; by default, everything
   archiveClaim: "" # an existing PersistentVolumeClaim (ReadWriteMany) for the archives; required with keep

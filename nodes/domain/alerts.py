@@ -29,7 +29,7 @@ class AlertKind(StrEnum):
     BILLS_MISDATED = "bills_misdated"
     """Bills have the dates of a wrong clock. The subject is the first bill. `fault` names the bills."""
     DATABASE_RESTORED = "database_restored"
-    """The node's database was restored from a backup, or has lost its log. `fault` is the time of the remaining data."""
+    """The node's database may have lost changes, as after a restore. `fault` is the time since which they may be lost."""
     UNPRICED_ENERGY = "unpriced_energy"
     """Energy has no price. The subject is the version of a tariff."""
     BILLING_FAILED = "billing_failed"

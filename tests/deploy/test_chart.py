@@ -128,7 +128,10 @@ async def test_install_upgrade_and_drain(
             await until(release.serves, within_s=PATIENCE_S, every_s=POLL_S)
         assert await release.keys() == keys
         assert kubelet.crashes == []
-        assert not any((pod.containers["node"].root / "data").exists() for pod in release.pods("process"))  # read-only
+        for pod in release.pods("process"):  # each has served or watched, and has written nothing else
+            witness = plane.folder / f"witness-{pod.name}" / f"{pod.name.split('-')[1]}.witness"
+            await until(witness.exists, within_s=PATIENCE_S, every_s=POLL_S)
+            assert list(witness.parent.iterdir()) == [witness]
 
         await _a_wrong_database_stops_the_rollout(release, postgres_server, new_database())
         await plane.run("helm", "uninstall", "recarga")
@@ -190,6 +193,9 @@ async def _prepare(plane: ControlPlane, uri: str) -> None:
     await plane.api("POST", "/api/v1/persistentvolumes", {"metadata": metadata, "spec": volume})
     claim = shared | {"resources": {"requests": size}}
     await plane.api("POST", f"{IN_NAMESPACE}/persistentvolumeclaims", {"metadata": metadata, "spec": claim})
+    for number in range(2 * len(NODES)):  # for the processes' witnesses, because this cluster has no provisioner
+        own = volume | {"accessModes": ["ReadWriteOnce"]}
+        await plane.api("POST", "/api/v1/persistentvolumes", {"metadata": {"name": f"witness{number}"}, "spec": own})
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
     for kind in ("PodMonitor", "PrometheusRule"):
         group = "monitoring.coreos.com"

@@ -42,6 +42,16 @@ spec:
   serviceName: {{ $name }}
   selector:
     matchLabels: {{- include "recarga.selector" $these | nindent 6 }}
+  {{- if $.Values.witness.size }}
+  volumeClaimTemplates:
+    - metadata: {name: witness}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ quote $.Values.witness.size }}}}
+        {{- with $.Values.witness.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+  {{- end }}
   template:
     metadata:
       labels: {{- include "recarga.selector" $these | nindent 8 }}
@@ -91,6 +101,7 @@ spec:
           volumeMounts:
             - {name: access, mountPath: /run/recarga, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            - {name: witness, mountPath: /data}
             {{- if $.Values.broker.passwordSecret }}
             - {name: broker-password, mountPath: /run/broker, readOnly: true}
             {{- end }}
@@ -111,6 +122,9 @@ spec:
             defaultMode: 0440
             items: [{key: keys.json, path: keys.json}, {key: password, path: password}]
         - {name: tmp, emptyDir: {}}
+        {{- if not $.Values.witness.size }}
+        - {name: witness, emptyDir: {}}
+        {{- end }}
         {{- with $.Values.broker.passwordSecret }}
         - name: broker-password
           secret: {secretName: {{ quote . }}, defaultMode: 0440, items: [{key: {{ quote $id }}, path: password}]}
