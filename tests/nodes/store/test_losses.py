@@ -279,7 +279,7 @@ async def test_the_alert_has_the_backups_time_and_lasts_until_it_is_dismissed(tm
     data = tmp_path / "empty"
     put_back(backup(tmp_path), data)
     (first,) = await idle(data)
-    (named,) = re.findall(r"data of (.*) UTC", first["text"])
+    (named,) = re.findall(r"changes since (.*) UTC", first["text"])
     assert before <= datetime.fromisoformat(f"{named}Z") <= datetime.now(UTC)
     assert await idle(data) == [first]
     put_back(backup(data), data)

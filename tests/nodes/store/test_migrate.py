@@ -82,7 +82,7 @@ async def test_nothing_of_an_older_database_is_lost(old: Path) -> None:
 
     (node,) = before["node"]
     node |= {"schema_version": SCHEMA_VERSION, "epoch": 2, "started_ms": LATER, "is_sample": False}
-    node["id_epoch"] = (LATER - node["created_ms"]) // 1000
+    node |= {"id_epoch": recovered.epoch + recovered.id_offset, "commits": 0}
     for name, after in rows(old).items():
         assert after == [dict.fromkeys(row) | kept for row, kept in zip(after, before[name], strict=True)], name
     first, second = recovered.points.values()
@@ -111,7 +111,7 @@ async def test_nothing_of_an_older_database_with_trips_is_lost(tmp_path: Path, s
     recovered = store.open(opened_ms, LOADERS)
     await store.close()
     node |= {"schema_version": SCHEMA_VERSION, "epoch": 2, "started_ms": opened_ms, "is_sample": False}
-    node["id_epoch"] = (opened_ms - node["created_ms"]) // 1000
+    node |= {"id_epoch": recovered.epoch + recovered.id_offset, "commits": 0}
     for name in tables:
         with closing(read(folder)) as connection:
             after = [dict(row) for row in connection.execute(f"SELECT * FROM {name} ORDER BY 1")]

@@ -84,8 +84,7 @@ async def test_a_migrated_database_equals_a_new_one_and_keeps_its_rows(place, ne
             pytest.fail(advice, pytrace=False)
     assert node["schema_version"] == version
     node |= {"schema_version": SCHEMA_VERSION, "epoch": node["epoch"] + 1, "started_ms": now_ms}
-    if "id_epoch" in node:
-        node["id_epoch"] = (now_ms - node["created_ms"]) // 1000
+    node.pop("id_epoch", None)  # each start draws a new one
     if version < 25:
         assert not before.pop("point_lag", None)
         for mark in before.get("clock_mark", ()):  # an hourly mark moves to the last change
