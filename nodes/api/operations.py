@@ -20,12 +20,16 @@ from fastapi.dependencies.utils import get_flat_params
 from fastapi.params import Header, Path
 from fastapi.routing import APIRoute
 from starlette.routing import compile_path
+from starlette.types import Receive, Scope, Send
 
 from nodes.actors.admission import Source
 from nodes.api.costs import Cost
-from nodes.api.documentation import IF_MATCH_HEADER, Responses, problems, success
+from nodes.api.documentation import AGE_HEADER, IF_MATCH_HEADER, Responses, problems, success
+from nodes.api.request_handler import respond
 from nodes.api.server.route_table import RouteFacts
+from nodes.cluster.peers.http_encoding import NEVER
 from nodes.requests.principal import SIGNED_IN, Role
+from nodes.responses.problems import PRECONDITION_INVALID, problem
 
 Roles = frozenset[Role]
 
@@ -73,6 +77,7 @@ class Operation(APIRoute):
         self.operation_id = options["operation_id"]
         self.path_regex, self.path_format, self.param_convertors = _compile_path(path)
         self._options = options
+        self._can_settle = AGE_HEADER in options["openapi_extra"].get("parameters", ())
 
     @cached_property
     def _analysed(self) -> APIRoute:
@@ -83,6 +88,20 @@ class Operation(APIRoute):
         """The names of the operation's query parameters."""
         fields = get_flat_params(self.dependant)  # the members of a query's model are plain fields, not ``Query``
         return [field.alias for field in fields if not isinstance(field.field_info, Path | Header)]
+
+    def refuses_mark(self, scope: Scope) -> bool:
+        """Whether a request is marked as given up, although this operation keeps no responses under keys."""
+        return not self._can_settle and any(
+            name == b"if-match" and NEVER.encode() in value for name, value in scope["headers"]
+        )
+
+    async def handle(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Serve a request. A request that is given up must not be executed."""
+        if self.refuses_mark(scope):
+            detail = "this operation has no idempotency keys, so the outcome of an earlier request can't be told"
+            await respond(problem(PRECONDITION_INVALID, detail))(scope, receive, send)
+        else:
+            await super().handle(scope, receive, send)
 
     def analyse(self) -> None:
         """Analyse the endpoint and its query's model now, instead of at the first request."""

@@ -8,7 +8,6 @@ from fastapi.exceptions import RequestValidationError
 
 from nodes.api.schemas.fields import DriverId, NodeId
 from nodes.domain.ids import POINT_ID_PATTERN, RESERVATION_ID_PATTERN, SESSION_ID_PATTERN, TRIP_ID_PATTERN
-from nodes.errors import RecordChanged
 from nodes.util.documents import Finding
 
 AskedNode = Annotated[
@@ -62,15 +61,6 @@ SessionPath = Annotated[str, Path(alias="id", pattern=SESSION_ID_PATTERN, exampl
 def invalid(place: str, field: str, message: str, value: object) -> RequestValidationError:
     """Return the validation error of a field. ``place`` is ``body``, ``query``, ``path`` or ``header``."""
     return RequestValidationError([{"type": "value_error", "loc": (place, field), "msg": message, "input": value}])
-
-
-def check_version(seen: int | None, present: int | None) -> None:
-    """Raise ``RecordChanged`` unless the caller has seen the present version.
-
-    ``present`` is None if no record exists.
-    """
-    if seen not in (None, present or 0):
-        raise RecordChanged("somebody has changed this since you read it; read it again, and repeat your change")
 
 
 def invalid_body(findings: Iterable[Finding]) -> RequestValidationError:

@@ -13,6 +13,8 @@ from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import owner_of
 from nodes.requests.claims import PingPayload, ValidCount, ValidNodeId
 
+CANCELLATIONS_MAX = 1_000
+"""Maximum number of bookings that one request cancels."""
 MARKS_MAX = 1_000
 """Maximum number of drivers' marks in a message to or from a directory node."""
 
@@ -251,6 +253,8 @@ class CancelTrip:
     driver_id: str | None = None
     """If given, the trip must be this driver's."""
     by_operator: bool = False
+    stop_versions: tuple[tuple[str, int], ...] = ()
+    """The ids and versions of the stops that the caller has seen. A stop that has another version by now is kept."""
 
 
 @statically_frozen

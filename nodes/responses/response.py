@@ -49,6 +49,8 @@ class Response:
     """The parts of the request's duration, if requested."""
     epoch: int | None = None
     """The epoch of the responding process; only in responses to other nodes."""
+    ignored: str | None = None
+    """The versions that an older owner has not checked, as the value of ``Recarga-Ignored-Parameters``."""
 
     def json(self) -> Any:
         """Return the parsed JSON body."""

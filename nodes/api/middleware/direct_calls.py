@@ -13,6 +13,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from nodes.api.errors import EXPECTED_ERRORS, http_error
 from nodes.api.middleware.caller import identity_of
+from nodes.api.operations import Operation
 from nodes.requests.principal import Role
 
 _API = "/v1/"
@@ -107,7 +108,9 @@ class _Endpoint:
     needs_body: bool
 
     def permits(self, http: HttpRequest) -> bool:
-        """Whether the caller may use the endpoint."""
+        """Whether the caller may use the endpoint, and may do so with this request's headers."""
+        if isinstance(self.route, Operation) and self.route.refuses_mark(http.scope):
+            return False
         if self.roles is None:
             return True
         identity = identity_of(http)

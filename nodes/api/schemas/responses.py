@@ -83,6 +83,7 @@ class PointAnswer(ModelOf[_OfPoint, PointSpec, response_field]):
     )
     session_id: SessionId | None
     updated_ms: Millis
+    settings_version: Version = None
     witness: PointVersion
     as_of_ms: Millis = Field(description="time of this state, by the owner's clock")
     stale: bool = Field(description="whether the responding node's data about this point may be outdated")
@@ -229,6 +230,7 @@ class SessionAnswer(ModelOf[ResponseModel, Session, response_field]):
     )
     departure_ms: Millis | None = Field(default=None, description="the driver's planned departure time, if stated")
     wanted_wh: int | None = Field(default=None, description="the total energy that the driver wants, in Wh, if stated")
+    needs_version: Version = None
     witness: PointVersion
 
 

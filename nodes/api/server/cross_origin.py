@@ -20,6 +20,7 @@ _REQUEST_HEADERS = (
     "If-Match",
     "If-None-Match",
     "Last-Event-ID",
+    "Recarga-Age-S",
     "Recarga-Timeout-Ms",
     "Recarga-Timing",
     "traceparent",

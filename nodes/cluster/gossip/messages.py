@@ -136,6 +136,7 @@ class PointState(ModelOf[_OfPoint, PointSpec, _gossip_field], TypedAs[PointSpec,
     taken: Taken | None = None
     session_id: Annotated[str, Field(max_length=200)] | None
     updated_ms: Millis
+    settings_version: Annotated[int, Field(ge=0, le=2**32)] | None = None
     as_of_ms: Millis
 
 

@@ -175,7 +175,7 @@ class Blocks:
 
     def check_request(self, request: Request, _sender: str | None = None) -> None:
         """Raise ``DriverBlocked`` if a request books or starts for a blocked driver, whoever sends it."""
-        if not self._latest:
+        if not self._latest or request.is_given_up:
             return
         action = request.action
         if isinstance(action, _BEGINNINGS):

@@ -9,7 +9,7 @@ from fastapi import Response as HttpResponse
 
 from nodes.api.middleware.caller import driver_of
 from nodes.api.operations import DRIVERS, OPERATORS, Operations
-from nodes.api.parameters import AskedNode
+from nodes.api.parameters import AskedNode, IfVersion
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import DriverId
 from nodes.domain.mail import Contact
@@ -17,6 +17,7 @@ from nodes.errors import Forbidden
 from nodes.features.mail.contacts import Contacts
 from nodes.features.mail.schemas import ContactAnswer, ContactBody, ContactList
 from nodes.responses.response import Response
+from nodes.responses.versions import check_version, version_of
 from nodes.util.long_work import paced
 
 _DriverPath = Annotated[DriverId, Path(examples=["ana"])]
@@ -32,7 +33,7 @@ def contacts_router(
 
     def contact_json(contact: Contact) -> dict[str, object]:
         members = {name: getattr(contact, name) for name in _SHOWN}
-        return {"driver_id": contact.id, **members, "has_mail": has_mail}
+        return {"driver_id": contact.id, **members, "has_mail": has_mail, "version": _version_of_contact(contact)}
 
     async def shown(driver_id: str) -> Response:
         contact = contacts.get(driver_id)
@@ -67,10 +68,20 @@ def contacts_router(
         return await handler.respond_at(http, asked, lambda: shown(driver_id))
 
     @api.patch(
-        path, "changeContact", "Change a driver's mail address and settings", DRIVERS, ContactAnswer, "driver-blocked"
+        path,
+        "changeContact",
+        "Change a driver's mail address and settings",
+        DRIVERS,
+        ContactAnswer,
+        "driver-blocked",
+        "record-changed",
     )
     async def change_contact(
-        http: HttpRequest, driver_id: _DriverPath, body: ContactBody, asked: AskedNode = None
+        http: HttpRequest,
+        driver_id: _DriverPath,
+        body: ContactBody,
+        asked: AskedNode = None,
+        if_version: IfVersion = None,
     ) -> HttpResponse:
         """Changes a driver's contact at a single node.
 
@@ -86,9 +97,14 @@ def contacts_router(
             members["muted"] = tuple(sorted(set(members["muted"])))
 
         async def respond() -> Response:
+            check_version(if_version, _version_of_contact(contacts.get(driver_id)))
             change(driver_id, **members)
             return await shown(driver_id)
 
         return await handler.respond_at(http, asked, respond, members)
 
     return api.router
+
+
+def _version_of_contact(contact: Contact) -> int:
+    return version_of([getattr(contact, name) for name in ContactBody.model_fields])

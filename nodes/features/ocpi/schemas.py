@@ -6,7 +6,7 @@ from urllib.parse import urlsplit
 
 from pydantic import AfterValidator, Field, StrictBool, model_validator
 
-from nodes.api.schemas.fields import Body, PointId, Text, TimeZone
+from nodes.api.schemas.fields import Body, PointId, Text, TimeZone, Version
 from nodes.api.schemas.responses import ResponseModel
 from nodes.domain.ocpi import ANY_CLIENT, origin_of
 from nodes.features.ocpi.messages import ID_PATTERN, SECRET_PATTERN, DateTime, time_ms, time_text
@@ -328,6 +328,7 @@ class OcpiLocationAnswer(ResponseModel):
         description="the location's present definition, as a request body that would change nothing"
     )
     published: dict[str, Any] = Field(description="the location as an OCPI 2.3.0 Location, with the public tariffs")
+    version: Version = None
 
 
 class LocationPage(ResponseModel):

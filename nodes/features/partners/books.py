@@ -22,6 +22,7 @@ from nodes.features.partners.disputes import Disputes
 from nodes.features.partners.messages import REASON_CHARS_MAX, Entry
 from nodes.features.partners.publications import Publications, digest_of, tariff_from
 from nodes.ports import Query, Store
+from nodes.responses.versions import check_version, version_of
 from nodes.store.codec import json_text
 from nodes.store.journal import Journal
 from nodes.util.hooks import ExtensionPoint, Observers
@@ -141,17 +142,20 @@ class Books:
                 found.append(copy)
         return found
 
-    async def dispute(self, bill_id: str, reason: str | None, issued_ms: int | None = None) -> PartnerBill | None:
+    async def dispute(
+        self, bill_id: str, reason: str | None, issued_ms: int | None = None, seen_version: int | None = None
+    ) -> PartnerBill | None:
         """Dispute a partner's bill, and return its copy.
 
         Returns None unless exactly one bill in force has that id and time of issue. If ``reason`` is None, the dispute
-        is withdrawn, and a refused bill then counts in the running month.
+        is withdrawn, and a refused bill then counts in the running month. Raises ``RecordChanged``.
         """
         async with self._lock:
             meant = [copy for copy in await self.in_force(bill_id) if issued_ms in (None, copy.issued_ms)]
             if len(meant) != 1:
                 return None
             [copy] = meant
+            check_version(seen_version, dispute_version(copy))
             if reason is None and copy.is_refused:
                 month = max(copy.month, self._agreements.get(copy.partner).received_month)
                 copy = replace(copy, is_refused=False, month=month)
@@ -160,11 +164,13 @@ class Books:
         self.on_change(copy.partner)
         return copy
 
-    async def end_refusal(self, bill_id: str) -> PartnerBill | None:
+    async def end_refusal(self, bill_id: str, seen_version: int | None = None) -> PartnerBill | None:
         """End the dispute of a bill whose CDR an outside party has refused. Returns the entry, or None if not found."""
         for name, partner in self._agreements.partners.items():
             keys = [key for key in self.disputes.of(name) if key.partition(" ")[0] == bill_id]
             if partner.is_outside and keys:
+                [entry] = await self.read(queries.find_entries, keys)
+                check_version(seen_version, dispute_version(entry))
                 await self.note_disputes(name, dict.fromkeys(keys), is_payable=False)
                 [entry] = await self.read(queries.find_entries, keys)
                 return entry
@@ -261,3 +267,8 @@ class Books:
             or bills.inherited_dispute(copy, bill, earlier)
         )
         return [copy.disputed(reason and reason[:REASON_CHARS_MAX])]
+
+
+def dispute_version(bill: PartnerBill) -> int:
+    """Return the version of a bill's dispute; 0 if the bill has no dispute."""
+    return 0 if bill.dispute is None else version_of((bill.dispute, bill.is_refused))

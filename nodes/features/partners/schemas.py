@@ -5,7 +5,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StrictBool
 
-from nodes.api.schemas.fields import Body, Currency, NodeId, Text, TimeZone
+from nodes.api.schemas.fields import Body, Currency, NodeId, Text, TimeZone, Version
 from nodes.api.schemas.responses import ResponseModel
 from nodes.domain.ocpi import PartyState
 from nodes.domain.partners.agreement import MONTH_PATTERN, OFFLINE_CARDS_S_MAX, Terms
@@ -93,6 +93,7 @@ class PartnerAnswer(ResponseModel):
     is_reachable: bool | None = Field(
         description="whether the partner was reachable at the last exchange; null: there has been no exchange"
     )
+    version: Version = None
     ocpi: PartyAnswer | None = Field(
         default=None, description="the OCPI connection of an outside party; null: the partner is a Recarga node"
     )
@@ -192,6 +193,7 @@ class StatementBill(BillAnswer):
 
     contract_id: str
     dispute: str | None = Field(description="the reason for disputing the bill, while the dispute is open")
+    dispute_version: Version = None
     is_refused: bool = Field(
         description="at the driver's company: whether the company has refused the bill, and so doesn't owe it"
     )

@@ -7,7 +7,7 @@ from nodes.domain.json_object import Json
 from nodes.domain.partners.bills import PartnerBill, in_force
 from nodes.features.partners import queries
 from nodes.features.partners.agreements import Agreements
-from nodes.features.partners.books import Books
+from nodes.features.partners.books import Books, dispute_version
 from nodes.features.partners.contracts import Contracts
 from nodes.features.partners.exchange import Exchange
 from nodes.features.partners.notes import notes_json
@@ -84,6 +84,7 @@ class Statements:
             contract = self._contracts.by_id.get(row.contract_id)
             bill["driver_id"] = row.contract_id if contract is None else contract.driver_id
             bill |= {"contract_id": row.contract_id, "dispute": row.dispute, "is_refused": row.is_refused}
+            bill["dispute_version"] = dispute_version(row)
             bill["replaced_by"] = replacements.get(row.id)
         return documents
 

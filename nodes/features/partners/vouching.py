@@ -193,7 +193,7 @@ class Vouching:
         # A repetition passes: the driver must learn of a booking that was made just before the agreement's end.
         if lacks_agreement and not await self._authorizations.has_booked(driver_id, request.point_id, request.key):
             self._agreements.check_sends(owner)
-        if isinstance(action, Booking | StartReservation):
+        if isinstance(action, Booking | StartReservation) and not request.is_given_up:
             self._check_driver(driver_id)
 
         # 2. A request that books nothing needs no authorization, and creates no contract.

@@ -1,7 +1,7 @@
 """``/v1/sites``: the routes for sites (points that share a grid connection), grid limits and meter values."""
 
 from collections.abc import Callable
-from dataclasses import replace
+from dataclasses import asdict, replace
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Path
@@ -9,7 +9,7 @@ from fastapi import Request as HttpRequest
 from fastapi import Response as HttpResponse
 
 from nodes.api.operations import OPERATORS, Operations
-from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid, invalid_body
+from nodes.api.parameters import AskedNode, IfVersion, invalid, invalid_body
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import Body
 from nodes.core.core import Core
@@ -32,8 +32,8 @@ from nodes.features.site_power.schemas import (
 from nodes.features.site_power.service import PowerControl
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import NOT_FOUND, problem
-from nodes.responses.record_json import version_of
 from nodes.responses.response import Response
+from nodes.responses.versions import check_version, version_of
 from nodes.util.documents.problems import suggestion
 from nodes.util.long_work import in_thread
 
@@ -114,14 +114,15 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
             handler, sites, http, owner_of(site.id), lambda: _define(node, sites, site, if_version), body
         )
 
-    @api.delete("/{id}", "deleteSite", "Delete a site", OPERATORS, SiteAnswer, "unknown-site")
-    async def delete_site(http: HttpRequest, site_id: _SitePath) -> HttpResponse:
+    @api.delete("/{id}", "deleteSite", "Delete a site", OPERATORS, SiteAnswer, "unknown-site", "record-changed")
+    async def delete_site(http: HttpRequest, site_id: _SitePath, if_version: IfVersion = None) -> HttpResponse:
         """Deletes the site, and returns the last definition.
 
         The site's points are no longer limited. A site defined in the points file is created again at the next start.
         """
 
         def respond(site: Site) -> Response:
+            check_version(if_version, _site_json(node, site)["version"])
             sites.define((), deleted=[site.id])
             return _site_response(node, site)
 
@@ -136,9 +137,17 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
         """
         return await _run(handler, sites, http, site_id, lambda site: _push(node, sites, site, body), body)
 
-    @api.put("/{id}/limits/{name}", "putGridLimit", "Set a grid limit", OPERATORS, SiteAnswer, "unknown-site")
+    @api.put(
+        "/{id}/limits/{name}",
+        "putGridLimit",
+        "Set a grid limit",
+        OPERATORS,
+        SiteAnswer,
+        "unknown-site",
+        "record-changed",
+    )
     async def put_grid_limit(
-        http: HttpRequest, site_id: _SitePath, name: _LimitPath, body: GridLimitBody
+        http: HttpRequest, site_id: _SitePath, name: _LimitPath, body: GridLimitBody, if_version: IfVersion = None
     ) -> HttpResponse:
         """Lowers the limit of the grid connection for some time, and replaces a grid limit of the same name.
 
@@ -149,7 +158,7 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
             sites,
             http,
             site_id,
-            lambda site: _limit(node, sites, _limited(site), body.limit(name, node.clock.now_ms())),
+            lambda site: _limit(node, sites, _limited(site), body.limit(name, node.clock.now_ms()), if_version),
             body,
         )
 
@@ -161,10 +170,13 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
         SiteAnswer,
         "unknown-site",
         "not-found",
+        "record-changed",
     )
-    async def delete_grid_limit(http: HttpRequest, site_id: _SitePath, name: _LimitPath) -> HttpResponse:
+    async def delete_grid_limit(
+        http: HttpRequest, site_id: _SitePath, name: _LimitPath, if_version: IfVersion = None
+    ) -> HttpResponse:
         """Deletes a grid limit before its end. A grid limit that is over needn't be deleted."""
-        return await _run(handler, sites, http, site_id, lambda site: _lift(node, sites, site, name))
+        return await _run(handler, sites, http, site_id, lambda site: _lift(node, sites, site, name, if_version))
 
     return api.router
 
@@ -297,7 +309,8 @@ def _check_surplus(node: Core, sites: SiteRegistry, site: Site, value: MeterValu
         raise invalid("body", "power_w" if value.currents_a is None else "currents_a", message, -surplus_w)
 
 
-def _limit(node: Core, sites: SiteRegistry, site: Site, limit: GridLimit) -> Response:
+def _limit(node: Core, sites: SiteRegistry, site: Site, limit: GridLimit, seen_version: int | None) -> Response:
+    check_version(seen_version, _limit_version(node, site, limit.name))
     if limit.end_ms <= max(limit.start_ms, node.clock.now_ms()):
         raise invalid("body", "end", "expected a time after the start, and in the future", limit.end_ms)
     if limit.limit_a is not None and site.limit_a is None:
@@ -308,10 +321,11 @@ def _limit(node: Core, sites: SiteRegistry, site: Site, limit: GridLimit) -> Res
     return _with_limits(node, sites, site, [*others, limit])
 
 
-def _lift(node: Core, sites: SiteRegistry, site: Site, name: str) -> Response:
+def _lift(node: Core, sites: SiteRegistry, site: Site, name: str, seen_version: int | None) -> Response:
     names = [grid_limit.name for grid_limit in site.grid_limits]
     if name not in names:
         return problem(NOT_FOUND, f"{site.id} has no grid limit {name}{suggestion(name, names)}")
+    check_version(seen_version, _limit_version(node, site, name))
     return _with_limits(
         node, sites, site, [grid_limit for grid_limit in _not_over(node, site) if grid_limit.name != name]
     )
@@ -328,9 +342,14 @@ def _not_over(node: Core, site: Site) -> list[GridLimit]:
     return [limit for limit in site.grid_limits if limit.end_ms > now_ms]
 
 
+def _limit_version(node: Core, site: Site, name: str) -> int | None:
+    return next((version_of(limit) for limit in _not_over(node, site) if limit.name == name), None)
+
+
 def _site_json(node: Core, site: Site) -> dict[str, Any]:
     public = {member.name: getattr(site, member.name) for member in members(Site) if member.layout.is_public}
-    return public | {"grid_limits": _not_over(node, site), "version": version_of(public | {"grid_limits": ()})}
+    grid_limits = [asdict(limit) | {"version": version_of(limit)} for limit in _not_over(node, site)]
+    return public | {"grid_limits": grid_limits, "version": version_of(public | {"grid_limits": ()})}
 
 
 def _site_response(node: Core, site: Site) -> Response:

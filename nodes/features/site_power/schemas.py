@@ -6,8 +6,9 @@ from pydantic import BeforeValidator, Field, model_validator
 
 from nodes.api.schemas.fields import Body, DateTime, Millis, Version, response_field_without_range, to_ms
 from nodes.api.schemas.responses import ResponseModel
+from nodes.domain.sites import site
 from nodes.domain.sites.allotment import Reason
-from nodes.domain.sites.site import CURRENT_A_MAX, SITE_POWER_W_MAX, GridLimit, MeterValue, Phase, Site
+from nodes.domain.sites.site import CURRENT_A_MAX, SITE_POWER_W_MAX, MeterValue, Phase, Site
 from nodes.features.site_power.definition import IN_WATTS, SiteDefinition
 from nodes.features.site_power.status import PointState
 from nodes.responses.record_models import ModelOf
@@ -40,10 +41,10 @@ class GridLimitBody(Body):
             raise ValueError("expected one of end_ms and end, and at most one of start_ms and start")
         return self
 
-    def limit(self, name: str, now_ms: int) -> GridLimit:
-        """Return the ``GridLimit`` that this body describes."""
+    def limit(self, name: str, now_ms: int) -> site.GridLimit:
+        """Return the ``site.GridLimit`` that this body describes."""
         start_ms = self.start_ms if self.start is None else to_ms(self.start)
-        return GridLimit(
+        return site.GridLimit(
             name=name,
             start_ms=now_ms if start_ms is None else start_ms,
             end_ms=(self.end_ms or 0) if self.end is None else to_ms(self.end),
@@ -81,9 +82,16 @@ class SiteMeterBody(Body):
         )
 
 
+class GridLimit(ModelOf[ResponseModel, site.GridLimit, response_field_without_range]):
+    """A grid limit: a lower limit of the grid connection for some time."""
+
+    version: Version = None
+
+
 class SiteAnswer(ModelOf[ResponseModel, Site, response_field_without_range]):
     """A site, with the definition and the grid limits that aren't over."""
 
+    grid_limits: list[GridLimit]
     warnings: list[str] | None = Field(
         default=None,
         description="in the response to `PUT`: warnings about situations in which the site's tariff has no price, "

@@ -35,8 +35,9 @@ from nodes.responses.problems import (
     UNKNOWN_STATION,
     problem,
 )
-from nodes.responses.record_json import record_json, version_of
+from nodes.responses.record_json import record_json
 from nodes.responses.response import Response
+from nodes.responses.versions import check_version, version_of
 from nodes.util.long_work import paced
 from nodes.util.names import folded
 
@@ -80,9 +81,12 @@ class StationOperator:
         return [station for _, station in sorted({**self._registry.unknown, **self._registry.stations}.items())]
 
     def station_version(self, station_id: str) -> int:
-        """Return the version of a station's registration and connectors; 0 if the station isn't stored."""
+        """Return the version of a station's settings, without its password; 0 if the station isn't stored."""
         station = self._registry.stations.get(station_id)
-        return 0 if station is None else version_of((station.registration, station.connectors))
+        if station is None:
+            return 0
+        credentials = station.certificate_name, station.without_credentials
+        return version_of((station.registration, station.connectors, station.lenient, station.meter_keys, credentials))
 
     def card_version(self, id_tag: str) -> int:
         """Return the version of a card; 0: there is none."""
@@ -164,7 +168,7 @@ class StationOperator:
         self._gateway.on_ready(station)
         return self.station(station_id)
 
-    async def delete(self, station_id: str, *, is_forced: bool = False) -> Response:
+    async def delete(self, station_id: str, seen_version: int | None = None, *, is_forced: bool = False) -> Response:
         """Delete a station, and return its last state. ``is_forced``: delete even if it may have energy to report."""
         if (station := self._registry.find(station_id)) is None:
             return _unknown(station_id)
@@ -176,6 +180,7 @@ class StationOperator:
         async with actor.turn:
             if actor.is_deleted:
                 return _unknown(station_id)
+            check_version(seen_version, self.station_version(station_id))
             if (point_id := self._point_in_use(actor)) is not None:
                 return problem(STATION_IN_USE, f"{station_id} is charging at {point_id}; stop that session first")
             doubt = "doesn't respond" if is_silent else self._unreported(actor)

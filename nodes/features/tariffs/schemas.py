@@ -4,7 +4,7 @@ from typing import Annotated, Any
 
 from pydantic import Field
 
-from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, Text
+from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, Text, Version
 from nodes.api.schemas.responses import ResponseModel
 from nodes.domain.fields import ADDRESS_CHARS_MAX, NAME_CHARS_MAX
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
@@ -162,3 +162,4 @@ class CompanyAnswer(ResponseModel):
     address: str | None = Field(description="the company's address")
     tax_number: str | None
     party: str | None = None
+    version: Version = None

@@ -119,10 +119,10 @@ class TimekeepingFeature(Feature):
             self._timer.cancel()
             self._timer = None
 
-    def refuse_unknown_time(self, _request: Request, _forwarded_by: str | None) -> None:
+    def refuse_unknown_time(self, request: Request, _forwarded_by: str | None) -> None:
         """Raise ``ClockInDoubt`` if the node has started with a clock that is behind, and so has no time to go by."""
         clock = self._clock
-        if not clock.is_count_exact and clock.is_in_doubt() and not clock.ahead_ms:
+        if not clock.is_count_exact and clock.is_in_doubt() and not clock.ahead_ms and not request.is_given_up:
             raise ClockInDoubt(f"{clock.unreliable.doubt}. An operator must {ADVICE}", retry_after_s=60)
 
     async def confirm(self) -> None:

@@ -43,10 +43,12 @@ from nodes.requests.actions import CancelTrip, PlanTrip, ReadDecision, ReadTrip
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, Request
 from nodes.responses.problems import (
+    KEY_REUSED,
     STOPS_OVERLAP,
     TRIP_OVER,
     TRIP_PENDING,
     UNKNOWN_TRIP,
+    is_problem,
     is_refusal,
     problem,
     record_changed,
@@ -68,6 +70,8 @@ An owner that misses the abort asks the coordinator, and learns that the trip is
 _PARTNER_SHARE = 0.25
 """Maximum share of ``trips_max`` for the decided trips with a stop at the same partner."""
 _RESTARTED = "its coordinator restarted before it was decided"
+_OUTCOMES = {200: CancelOutcome.CANCELED, 412: CancelOutcome.CHANGED}
+"""What the status of an owner's response to a cancellation means. After any other status, the stop is kept."""
 _RESPONSE_MS = 5_000
 """Time limit of one request to an owner. No driver waits for the request, and a retry costs as much as waiting."""
 
@@ -164,6 +168,8 @@ class Coordinator:
             known = await self._trip_store.known(request.key, request.fingerprint)
         if isinstance(known, Response):
             return known
+        if known is None and request.is_given_up:
+            return await self._node_actor.abandon(request)
         active = known or (plan if isinstance(plan, Response) else self._begin(request, plan, request.key))
         if isinstance(active, Response):
             with timing.waiting(Part.WRITE):
@@ -179,6 +185,11 @@ class Coordinator:
         deadline_s = self._clock.monotonic_s() + self._limits.wait_ms(request.timeout_ms) / 1000
         with timing.waiting(Part.QUEUE):
             await self._wait_for_journal_room(deadline_s, timing)
+            # Only refusals are stored under the key, because a cancelled trip stays cancelled. No other cancellation of
+            # the trip can be decided between this lookup and the decision below.
+            stored = await self._node_actor.stored_response(request)
+            if stored is not None and (request.is_given_up or not is_problem(stored, KEY_REUSED)):
+                return stored
             active = await self._trip_store.find_to_change(action.trip_id)
         if active is None or action.driver_id not in (None, active.trip.driver_id):
             return problem(UNKNOWN_TRIP, f"there is no trip {action.trip_id}")
@@ -187,6 +198,9 @@ class Coordinator:
             for stop in trip.stops:
                 if owner_of(stop.point_id) not in self._roaming.current.nodes_with_contract(trip.driver_id):
                     request.caller.principal.check_node(owner_of(stop.point_id))
+        has_begun = trip.cancel_asked or trip.status is TripStatus.CANCELED
+        if request.is_given_up and not has_begun:
+            return await self._node_actor.abandon(request)
         if trip.status is TripStatus.PENDING:
             return problem(TRIP_PENDING, f"{trip.id} is not decided yet", retry_after_s=1)
         if trip.status is TripStatus.ABORTED:
@@ -201,7 +215,9 @@ class Coordinator:
             self._check_draining()
             self._trip_store.check_room()
             self._trip_store.admit(active)
-            self._trip_store.record(active, TripCancelAsked(action.by_operator))
+            seen_versions = tuple(dict(action.stop_versions).get(stop.reservation_id) for stop in trip.stops)
+            self._trip_store.record(active, TripCancelAsked(action.by_operator, seen_versions))
+            active.answered = {}
             active.cancelling = Outcome()
             if active.task is None:
                 self._start_task(active)
@@ -217,7 +233,7 @@ class Coordinator:
             return problem(UNKNOWN_TRIP, f"there is no trip {query.trip_id}")
         with timing.waiting_with(active.timing):
             await self._trip_store.ensure_journaled(active)
-        return trip_response(active.trip)
+        return trip_response(active.trip, answered=active.answered)
 
     async def decide(self, query: ReadDecision) -> tuple[TripStatus, bool]:
         """Return a trip's status, and whether the reservation belongs to the trip. An unknown trip is ``ABORTED``.
@@ -397,8 +413,12 @@ class Coordinator:
         is_partners = owner_of(stop.point_id) in self._roaming.current.nodes_with_contract(active.trip.driver_id)
         driver_id = None if is_partners else active.trip.driver_id
         cancel = Cancel(stop.reservation_id, driver_id, by_operator=bool(active.trip.by_operator))
-        response = await self._delivery.send(Request(stop.point_id, cancel, key), active.timing)
-        return CancelOutcome.CANCELED if response is not None and response.status == 200 else CancelOutcome.KEPT
+        seen_version = active.trip.seen_versions[at] if active.trip.seen_versions else None
+        request = Request(stop.point_id, cancel, key, if_version=seen_version)
+        response = await self._delivery.send(request, active.timing)
+        assert response is not None, "the attempts have no limit"
+        active.answered[at] = _OUTCOMES.get(response.status, CancelOutcome.KEPT)
+        return active.answered[at]
 
     async def _outcome(self, active: ActiveTrip, outcome: Outcome, deadline_s: float) -> Response:
         """Return the result of a trip, or a 202 response if the deadline passes first."""
@@ -407,7 +427,7 @@ class Coordinator:
             outcome.caller_got_202 = True
         response = outcome.response
         await self._trip_store.ensure_journaled(active)
-        return trip_response(active.trip, 202) if response is None else response
+        return trip_response(active.trip, 202, active.answered) if response is None else response
 
     async def _wait(self, outcome: Outcome, deadline_s: float) -> None:
         left_s = deadline_s - self._clock.monotonic_s()

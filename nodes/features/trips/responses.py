@@ -1,6 +1,8 @@
 """Responses to requests about trips."""
 
-from nodes.domain.trips.trip import HELD_MEMBERS, HeldStop, Trip
+from collections.abc import Mapping
+
+from nodes.domain.trips.trip import HELD_MEMBERS, CancelOutcome, HeldStop, Trip
 from nodes.responses.problems import TRIP_ABORTED, UNKNOWN_NODE, is_problem, problem
 from nodes.responses.record_json import json_bytes, trip_json
 from nodes.responses.response import Response
@@ -16,11 +18,11 @@ def path_of(trip: Trip) -> str:
     return f"/v1/trips/{trip.id}"
 
 
-def trip_response(trip: Trip, status: int = 200) -> Response:
-    """Return the response that shows a trip."""
+def trip_response(trip: Trip, status: int = 200, answered: Mapping[int, CancelOutcome] | None = None) -> Response:
+    """Return the response that shows a trip. For ``answered``, see ``trip_json``."""
     location = path_of(trip) if status in (201, 202) else None
     retry_after_s = PENDING_RETRY_S if status == 202 else None
-    return Response(status, json_bytes(trip_json(trip)), location=location, retry_after_s=retry_after_s)
+    return Response(status, json_bytes(trip_json(trip, answered)), location=location, retry_after_s=retry_after_s)
 
 
 def refused_response(refusal: Response, trip_id: str, stop: int) -> Response:

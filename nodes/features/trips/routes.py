@@ -2,9 +2,10 @@
 
 from typing import Annotated
 
-from fastapi import APIRouter, Depends
+from fastapi import APIRouter, Depends, Query
 from fastapi import Request as HttpRequest
 from fastapi import Response as HttpResponse
+from pydantic import Field
 
 from nodes.actors.admission import Source
 from nodes.api.costs import trip_cost_ms
@@ -18,8 +19,9 @@ from nodes.api.routes.driver_bookings import RequestedPage, bookings_page, page_
 from nodes.api.schemas.fields import PointId, ReservationId, TripId
 from nodes.api.schemas.responses import ReservationAnswer
 from nodes.domain.commands import AbortStop, CommitStop
-from nodes.domain.ids import TRIP_ID_PATTERN, owner_of, point_of
+from nodes.domain.ids import RESERVATION_ID_PATTERN, TRIP_ID_PATTERN, owner_of, point_of
 from nodes.features.trips.schemas import (
+    STOPS_MAX,
     AbortBody,
     CommitBody,
     DecisionAnswer,
@@ -41,6 +43,13 @@ _STOP_PROBLEMS = (
     "coordinator-missing",
     "trip-aborted",
 )
+_IfStops = Annotated[
+    tuple[Annotated[str, Field(pattern=RESERVATION_ID_PATTERN[:-1] + r":[0-9]{1,15}$")], ...],
+    Query(
+        max_length=STOPS_MAX,
+        description="a stop as `RESERVATION:VERSION`, which is kept if it has another version; may be repeated",
+    ),
+]
 
 
 def trips_router(handler: RequestHandler) -> APIRouter:
@@ -117,16 +126,20 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         driver_id: WhoseQuery = None,
         _by: AuthorQuery = None,
         if_version: IfVersion = None,
+        if_stop: _IfStops = (),
     ) -> HttpResponse:
         """Cancels every stop whose terms still allow cancelling, and keeps the other stops.
 
         Repeating the request changes nothing. An operator who names no driver cancels free of charge, with the reason
         `operator`.
 
-        A trip's `version` doesn't cover its stops. To spare a stop that has changed, first cancel each stop's
-        reservation with that reservation's version.
+        The coordinator stores the request, and asks each owner until it responds. Each stop's `cancellation` shows the
+        outcome. A trip's `version` doesn't cover its stops: to spare a stop that has changed, name its version in `if_stop`.
         """
-        return await handler.send(http, trip_id, CancelTrip(trip_id, driver_of(http, driver_id)), if_version=if_version)
+        named = (text.partition(":") for text in if_stop)
+        stop_versions = tuple((stop_id, int(version)) for stop_id, _, version in named)
+        action = CancelTrip(trip_id, driver_of(http, driver_id), stop_versions=stop_versions)
+        return await handler.send(http, trip_id, action, if_version=if_version)
 
     @api.get(
         "/{id}/decision",

@@ -23,7 +23,7 @@ from nodes.api.schemas.responses import HeldPageAnswer, ResponseModel
 from nodes.domain.commands import PrepareStop
 from nodes.domain.fields import Member
 from nodes.domain.reservation import Reservation
-from nodes.domain.trips.trip import STOP_MEMBERS, Known, Trip, TripStatus
+from nodes.domain.trips.trip import STOP_MEMBERS, CancelOutcome, Known, Trip, TripStatus
 from nodes.requests.actions import Nearby, PlanTrip, StopWish, coordinator_of
 from nodes.responses.record_models import ModelOf
 
@@ -141,6 +141,11 @@ class StopAnswer(ModelOf[ResponseModel, Reservation, _stop_field]):
 
     trip_id: TripId
     witness: PointVersion
+    cancellation: CancelOutcome | None = Field(
+        default=None,
+        description="what the trip's last cancellation has done with the stop. `PENDING`: still to be cancelled; "
+        "`KEPT`: its terms or state didn't allow it; `CHANGED`: it had another version than `if_stop` named",
+    )
 
 
 class _OfTrip(ResponseModel):

@@ -81,10 +81,7 @@ class Trips:
         return replace(response, timing=timing.timing()) if request.is_timed else response
 
     async def _cancel(self, request: Request, timing: TripTiming) -> Response:
-        """Cancel a trip. Only the refusal is kept under the key, because a cancelled trip stays cancelled."""
-        stored = await self._node_actor.stored_response(request)
-        if stored is not None and is_problem(stored, TRIP_OVER):
-            return stored
+        """Cancel a trip. If no stop can be cancelled, that refusal is kept under the key."""
         response = await self.coordinator.cancel(request, timing)
         if is_problem(response, TRIP_OVER) and await self._node_actor.stored_response(request) is None:
             return await self._node_actor.store_response(request, response)

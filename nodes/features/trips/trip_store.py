@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from nodes.actors.node_actor import NodeActor
 from nodes.actors.responses import key_reused_response, repeated_response
 from nodes.domain.ids import is_trip_id, trip_id
-from nodes.domain.trips.trip import Trip, TripBegun, TripEvent, TripStatus, advance, begin
+from nodes.domain.trips.trip import CancelOutcome, Trip, TripBegun, TripEvent, TripStatus, advance, begin
 from nodes.errors import NodeBusy
 from nodes.features.trips import queries
 from nodes.features.trips.timing import Part, TripTiming
@@ -43,6 +43,8 @@ class ActiveTrip:
     """The journal segment that holds the trip's last event."""
     planning: Outcome = field(default_factory=Outcome)
     cancelling: Outcome | None = None
+    answered: dict[int, CancelOutcome] = field(default_factory=dict)
+    """The outcomes so far of the present cancellation, by the stops' indexes. After a restart the owners are asked again."""
     task: asyncio.Task[None] | None = None
     is_recovered: bool = False
     """Whether the previous process began the trip."""

@@ -75,6 +75,8 @@ class Chooser:
         deadline_s = self._clock.monotonic_s() + node_actor.config.limits.wait_ms(request.timeout_ms) / 1000
         with node_actor.count_request():
             while (response := await node_actor.stored_response(request)) is None:
+                if request.is_given_up:
+                    return await node_actor.abandon(request)
                 left_ms = int(1000 * (deadline_s - self._clock.monotonic_s()))
                 if left_ms < 1:
                     raise DeadlineExceeded("other requests took each point that was chosen", started=False)

@@ -22,7 +22,7 @@ from nodes.ports import Store
 from nodes.requests.actions import LeaveLine, ReadEntry
 from nodes.requests.request import Request
 from nodes.responses.problem_types import PROBLEM_TYPES
-from nodes.responses.problems import problem, record_changed
+from nodes.responses.problems import KEY_REUSED, is_problem, problem, record_changed
 from nodes.responses.record_json import json_bytes, record_json
 from nodes.responses.response import Response
 from nodes.util.trusted_clock import TrustedClock
@@ -141,7 +141,13 @@ class Entries:
         action = request.action
         assert isinstance(action, (ReadEntry, LeaveLine))
         with self._node_actor.count_request():
+            # Only the refusal of a request that was given up is stored under the key, because an entry ends only once.
+            stored = await self._node_actor.stored_response(request)
+            if stored is not None and (request.is_given_up or not is_problem(stored, KEY_REUSED)):
+                return stored
             entry = self.line.entries.get(action.entry_id)
+            if entry is not None and request.is_given_up:
+                return await self._node_actor.abandon(request)
             if entry is None:
                 await self._node_actor.flushed()
                 entry = await self._store.read(queries.find_entry, action.entry_id)

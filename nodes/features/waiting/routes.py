@@ -134,7 +134,7 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
         "unknown-entry",
         "entry-booked",
         "record-changed",
-        docs=query_docs(),
+        docs=command_docs(),
         source=Source.BOOKED,
     )
     async def leave_line(

@@ -5,12 +5,13 @@ from typing import Annotated, Any
 
 from pydantic import Field, model_validator
 
-from nodes.api.schemas.fields import WHO_DRIVES, DriverId, EnergyWh
+from nodes.api.schemas.fields import WHO_DRIVES, Body, DriverId, EnergyWh, NodeId
 from nodes.api.schemas.requests import PlaceBody
 from nodes.api.schemas.responses import EntryAnswer, MissingAnswer, ReservationAnswer, ResponseModel
+from nodes.domain.ids import ENTRY_ID_PATTERN, RESERVATION_ID_PATTERN
 from nodes.domain.sites.site import Weekday
 from nodes.features.waiting.weekly import DAYS_MAX
-from nodes.requests.actions import ReserveWeekly
+from nodes.requests.actions import CANCELLATIONS_MAX, ReserveWeekly
 
 _TimeOfDay = Annotated[
     str,
@@ -67,6 +68,34 @@ class WeeklyAnswer(ResponseModel):
     """The result of each day of a weekly reservation, in order."""
 
     items: list[DayAnswer]
+
+
+class SeenBooking(Body):
+    """A reservation or waiting entry, as the user saw it."""
+
+    id: str = Field(pattern=f"{RESERVATION_ID_PATTERN}|{ENTRY_ID_PATTERN}")
+    version: int = Field(ge=0, le=10**15, strict=True)
+
+
+class CancellationsBody(Body):
+    """The bookings to cancel."""
+
+    items: list[SeenBooking] = Field(max_length=CANCELLATIONS_MAX)
+
+
+class CancellationAnswer(ResponseModel):
+    """The outcome for one booking."""
+
+    id: str
+    status: int
+    body: dict[str, Any] = Field(description="the cancelled booking (200), or a problem")
+
+
+class CancellationsAnswer(ResponseModel):
+    """The outcome for each booking, in the order of the request."""
+
+    items: list[CancellationAnswer]
+    missing: list[NodeId] = Field(description="the nodes that have not answered for all of their bookings")
 
 
 class EntryList(ResponseModel):

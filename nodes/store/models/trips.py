@@ -34,3 +34,4 @@ class TripRow(Row, table=True):
     epoch: int
     seq: int
     by_operator: bool | None = None
+    seen_versions: str | None = Field(default=None, sa_type=JSON_TEXT)

@@ -128,6 +128,7 @@ async def test_a_charger_reads_a_session_without_its_driver(story: Story, at: st
     whole = (await story.caller("operator").get(path)).body
     shown = (await story.caller("charger", at).get(path)).body
     del whole["tariff_id"], whole["time_zone"]  # a tariff's name may be a group's
+    del whole["needs_version"]  # it is derived from the driver's plans
     assert shown == whole | {"driver_id": "", "id_tag": None, "station_id": None, "transaction_id": None}
 
 

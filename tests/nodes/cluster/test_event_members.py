@@ -45,6 +45,7 @@ HIDDEN = {
     "lag_ms",
     "is_lag_steady",
     "is_untimed",
+    "seen_versions",
     "until_ms",
     "skipped_ms",
 }

@@ -9,7 +9,7 @@ from fastapi import Request as HttpRequest
 from fastapi import Response as HttpResponse
 
 from nodes.api.operations import OPERATORS, Operations
-from nodes.api.parameters import AskedNode, invalid
+from nodes.api.parameters import AskedNode, IfVersion, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.core.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN
@@ -18,10 +18,11 @@ from nodes.domain.ocpi import VERSIONS, Party
 from nodes.features.ocpi.messages import Refused
 from nodes.features.ocpi.schemas import ConnectionAnswer, ConnectionBody, HubClientsBody
 from nodes.features.ocpi.service import Ocpi
-from nodes.features.partners.routes.partners import put_in_group, unknown_partner
+from nodes.features.partners.routes.partners import partner_version, put_in_group, unknown_partner
 from nodes.features.partners.schemas import PartyAnswer
 from nodes.features.tariffs.routes.tariffs import at_owner, operator
 from nodes.responses.response import Response
+from nodes.responses.versions import check_version
 
 _PartyPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["north"])]
 
@@ -87,15 +88,20 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
         OPERATORS,
         PartyAnswer,
         "unknown-partner",
+        "record-changed",
     )
     async def set_hub_clients(
-        http: HttpRequest, name: _PartyPath, body: HubClientsBody, asked: AskedNode = None
+        http: HttpRequest, name: _PartyPath, body: HubClientsBody, asked: AskedNode = None, if_version: IfVersion = None
     ) -> HttpResponse:
         """Replaces the list of providers that the hub may act for.
 
-        The hub keeps its credentials. Charges that have begun are billed as before.
+        The hub keeps its credentials. Charges that have begun are billed as before. `if_version` is the partner's `version`.
         """
-        allow = partial(ocpi.allow_hub_clients, name, body.hub_clients)
+
+        def allow() -> None:
+            check_version(if_version, partner_version(node, ocpi.partners, name))
+            ocpi.allow_hub_clients(name, body.hub_clients)
+
         return await at_party(http, name, asked, body.model_dump(), allow)
 
     @api.post("/renewals", "renewCredentials", "Renew a party's credentials", OPERATORS, PartyAnswer, "unknown-partner")

@@ -10,7 +10,7 @@ from fastapi import Request as HttpRequest
 from fastapi import Response as HttpResponse
 
 from nodes.api.operations import OPERATORS, Operations
-from nodes.api.parameters import AskedNode, invalid_body
+from nodes.api.parameters import AskedNode, IfVersion, invalid_body
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.core.core import Core
 from nodes.domain.json_object import Json
@@ -23,6 +23,7 @@ from nodes.features.tariffs.routes.tariffs import at_owner
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
 from nodes.responses.response import Response
+from nodes.responses.versions import check_version, version_of
 from nodes.util.documents import Finding
 
 _LocationPath = Annotated[str, Path(alias="id", pattern=ID_PATTERN, examples=["centro"])]
@@ -69,9 +70,13 @@ def locations_router(handler: RequestHandler, publication: Publication) -> APIRo
 
         return await at_owner(handler, http, f"{asked or node.id}.", respond)
 
-    @api.put("/{id:path}", "putLocation", "Publish points over OCPI", OPERATORS, OcpiLocationAnswer)
+    @api.put("/{id:path}", "putLocation", "Publish points over OCPI", OPERATORS, OcpiLocationAnswer, "record-changed")
     async def put_location(
-        http: HttpRequest, location_id: _LocationPath, body: OcpiLocationBody, asked: AskedNode = None
+        http: HttpRequest,
+        location_id: _LocationPath,
+        body: OcpiLocationBody,
+        asked: AskedNode = None,
+        if_version: IfVersion = None,
     ) -> HttpResponse:
         """Creates or replaces a location.
 
@@ -81,6 +86,7 @@ def locations_router(handler: RequestHandler, publication: Publication) -> APIRo
 
         async def respond(_: str) -> Response:
             key = location_id.upper()
+            check_version(if_version, _shown(publication, key)["version"] if key in publication.locations else None)
             evses = [_evse(publication, given) for given in body.evses]
             members = _of_points(node, body) | body.model_dump(exclude_none=True, exclude={"evses"})
             findings = [
@@ -102,7 +108,8 @@ def _shown(publication: Publication, key: str) -> Json:
     kept = (evse for evse in location.evses if not evse.is_removed)
     evses = [{"point_id": evse.point_id, "uid": evse.uid, **orjson.loads(evse.members)} for evse in kept]
     definition = orjson.loads(location.members) | {"evses": evses}
-    return {"id": location.id, "definition": definition, "published": publication.location_json(key, "", VERSIONS[0])}
+    published = publication.location_json(key, "", VERSIONS[0])
+    return {"id": location.id, "definition": definition, "published": published, "version": version_of(definition)}
 
 
 def _evse(publication: Publication, given: EvseBody) -> Evse:

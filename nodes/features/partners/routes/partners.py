@@ -9,7 +9,7 @@ from fastapi import Response as HttpResponse
 
 from nodes.api.middleware.caller import caller_of
 from nodes.api.operations import ANY_TOKEN, NODES, OPERATORS, Operations
-from nodes.api.parameters import AskedNode, invalid
+from nodes.api.parameters import AskedNode, IfVersion, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.core.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN
@@ -23,6 +23,7 @@ from nodes.requests.actions import AskPartner
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
 from nodes.responses.response import Response
+from nodes.responses.versions import check_version, version_of
 
 _PartnerPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["server2"])]
 
@@ -65,9 +66,14 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
         OPERATORS,
         PartnerAnswer,
         "unknown-partner",
+        "record-changed",
     )
     async def put_partner(
-        http: HttpRequest, partner: _PartnerPath, body: PartnerBody, asked: AskedNode = None
+        http: HttpRequest,
+        partner: _PartnerPath,
+        body: PartnerBody,
+        asked: AskedNode = None,
+        if_version: IfVersion = None,
     ) -> HttpResponse:
         """Sets this node's side of the agreement with a partner.
 
@@ -84,6 +90,7 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
                     f"{node.id} knows no node {partner}; check its id, or start this node with --peer {partner}=URL"
                 )
                 return problem(PROBLEM_TYPES["unknown-partner"], detail)
+            check_version(if_version, partner_version(node, partners, partner))
             if body.group is not None:
                 put_in_group(node, tariffs, partner, body.group, operator(http))
             changes: dict[str, Any] = body.model_dump(exclude_none=True, exclude={"group"})
@@ -93,9 +100,17 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
         return await at_owner(handler, http, f"{asked or node.id}.", respond, body.model_dump())
 
     @api.delete(
-        "/partners/{id}", "endPartner", "End the agreement with a partner", OPERATORS, PartnerAnswer, "unknown-partner"
+        "/partners/{id}",
+        "endPartner",
+        "End the agreement with a partner",
+        OPERATORS,
+        PartnerAnswer,
+        "unknown-partner",
+        "record-changed",
     )
-    async def end_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> HttpResponse:
+    async def end_partner(
+        http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None, if_version: IfVersion = None
+    ) -> HttpResponse:
         """Ends the agreement in both directions.
 
         Existing bookings can still be started, and are billed. The statements stay.
@@ -103,6 +118,7 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
 
         async def respond(own: str) -> Response:
             if partner in partners.agreements.partners:
+                check_version(if_version, partner_version(node, partners, partner))
                 partners.agreements.end(partner)
             return await show(partner, own)
 
@@ -169,8 +185,19 @@ def _partner_json(node: Core, partners: Partners, node_id: str) -> Json:
         "sends_drivers": partner.sends_drivers,
         "is_reachable": agreements.problems[node_id] is None if node_id in agreements.problems else None,
         "ocpi": partners.outside_parties.current.describe(node_id),
+        "version": partner_version(node, partners, node_id),
         **notes_json(agreements.notes(node_id)),
     }
+
+
+def partner_version(node: Core, partners: Partners, node_id: str) -> int:
+    """Return the version of this node's side of an agreement; 0 if this node has stated no terms."""
+    own = partners.agreements.get(node_id).own
+    if own is None:
+        return 0
+    party = partners.outside_parties.current.describe(node_id)
+    terms = own.accept_drivers, own.send_drivers, own.offline_cards_s, own.time_zone
+    return version_of((terms, _groups_of(node, node_id), party and party["hub_clients"]))
 
 
 def _groups_of(node: Core, partner: str) -> list[str]:

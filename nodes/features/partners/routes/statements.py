@@ -14,7 +14,7 @@ from fastapi import Response as HttpResponse
 from nodes.api.documentation import listed
 from nodes.api.middleware.caller import caller_of, driver_of
 from nodes.api.operations import DRIVERS, OPERATORS, Operations
-from nodes.api.parameters import AskedNode, invalid
+from nodes.api.parameters import AskedNode, IfVersion, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.routes.driver_bookings import linked
 from nodes.cluster.fan_out import Question, api_get
@@ -121,33 +121,62 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
         name = f"{asked.side}-{asked.partner}-{asked.month}.{suffix}"
         return HttpResponse(response.body, 200, {"Content-Disposition": f'attachment; filename="{name}"'}, media_type)
 
-    async def set_dispute(bill_id: str, reason: str | None, issued_ms: int | None, _: str) -> Response:
-        copy = await partners.books.dispute(bill_id, reason, issued_ms)
+    async def set_dispute(
+        bill_id: str, reason: str | None, issued_ms: int | None, seen_version: int | None, _: str
+    ) -> Response:
+        copy = await partners.books.dispute(bill_id, reason, issued_ms, seen_version)
         if copy is None and reason is None:
             given_up = await partners.outside_parties.current.give_up_cdr(bill_id)
-            copy = await partners.books.end_refusal(bill_id) or given_up
+            copy = await partners.books.end_refusal(bill_id, seen_version) or given_up
         if copy is None:
             return await _not_disputable(node, partners, bill_id, issued_ms)
         await partners.exchange.catch_up(copy.partner)
         return ok((await partners.statements.shown([copy]))[0][0])
 
-    @api.put("/disputes/{id}", "disputeBill", "Dispute a partner's bill", OPERATORS, StatementBill, "bill-replaced")
+    @api.put(
+        "/disputes/{id}",
+        "disputeBill",
+        "Dispute a partner's bill",
+        OPERATORS,
+        StatementBill,
+        "bill-replaced",
+        "record-changed",
+    )
     async def dispute(
-        http: HttpRequest, bill_id: BillPath, body: DisputeBody, asked: AskedNode = None, issued_ms: _IssuedMs = None
+        http: HttpRequest,
+        bill_id: BillPath,
+        body: DisputeBody,
+        asked: AskedNode = None,
+        issued_ms: _IssuedMs = None,
+        if_version: IfVersion = None,
     ) -> HttpResponse:
         """Opens a dispute, which appears in the statements of both sides. The bill stays owed.
 
         If the partner corrects the bill, the dispute passes on to the new bill.
         """
-        respond = partial(set_dispute, bill_id, body.reason, issued_ms)
+        respond = partial(set_dispute, bill_id, body.reason, issued_ms, if_version)
         return await at_owner(handler, http, f"{asked or node.id}.", respond, body.model_dump())
 
-    @api.delete("/disputes/{id}", "withdrawDispute", "Withdraw a dispute", OPERATORS, StatementBill, "bill-replaced")
+    @api.delete(
+        "/disputes/{id}",
+        "withdrawDispute",
+        "Withdraw a dispute",
+        OPERATORS,
+        StatementBill,
+        "bill-replaced",
+        "record-changed",
+    )
     async def withdraw(
-        http: HttpRequest, bill_id: BillPath, asked: AskedNode = None, issued_ms: _IssuedMs = None
+        http: HttpRequest,
+        bill_id: BillPath,
+        asked: AskedNode = None,
+        issued_ms: _IssuedMs = None,
+        if_version: IfVersion = None,
     ) -> HttpResponse:
         """Ends the dispute of a bill. A bill that this node has refused is owed from then on, in the running month."""
-        return await at_owner(handler, http, f"{asked or node.id}.", partial(set_dispute, bill_id, None, issued_ms))
+        return await at_owner(
+            handler, http, f"{asked or node.id}.", partial(set_dispute, bill_id, None, issued_ms, if_version)
+        )
 
     return api.router
 

@@ -12,7 +12,7 @@ from pydantic import Field
 from starlette.convertors import PathConvertor, register_url_convertor
 
 from nodes.api.operations import OPERATORS, Operations
-from nodes.api.parameters import AskedNode, IfVersion, check_version
+from nodes.api.parameters import AskedNode, IfVersion
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import DriverId
 from nodes.domain.stations.station import ID_TAG_PATTERN, Card, CardStatus, canonical_tag
@@ -26,6 +26,7 @@ from nodes.features.stations.operator import StationOperator
 from nodes.features.stations.schemas import CardAnswer, CardBody, CardPage
 from nodes.responses.record_json import record_json
 from nodes.responses.response import Response
+from nodes.responses.versions import check_version
 
 _log = logging.getLogger(__name__)
 
@@ -139,8 +140,19 @@ def cards_router(
 
         return await handler.respond_at(http, asked, respond)
 
-    @api.delete("/cards/{id:card}", "deleteCard", "Delete a card", OPERATORS, CardAnswer, "unknown-card", "card-in-use")
-    async def delete_card(http: HttpRequest, id_tag: _CardPath, asked: AskedNode = None) -> HttpResponse:
+    @api.delete(
+        "/cards/{id:card}",
+        "deleteCard",
+        "Delete a card",
+        OPERATORS,
+        CardAnswer,
+        "unknown-card",
+        "card-in-use",
+        "record-changed",
+    )
+    async def delete_card(
+        http: HttpRequest, id_tag: _CardPath, asked: AskedNode = None, if_version: IfVersion = None
+    ) -> HttpResponse:
         """Deletes the card at all nodes that the operator's token is for, and returns the last state.
 
         The card's sessions stay. A charge that began before the deletion and is reported later is billed to the card's
@@ -149,6 +161,8 @@ def cards_router(
         id_tag = canonical_tag(id_tag)
 
         async def respond() -> Response:
+            if id_tag in gateway.registry.cards:
+                check_version(if_version, operator.card_version(id_tag))
             deleted = card_notices.just_deleted.pop(id_tag, None)
             if deleted is None or id_tag in gateway.registry.cards:
                 return await with_notice(http, id_tag, None, partial(operator.delete_card, id_tag))

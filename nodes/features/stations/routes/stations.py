@@ -7,7 +7,7 @@ from fastapi import Request as HttpRequest
 from fastapi import Response as HttpResponse
 
 from nodes.api.operations import OPERATORS, Operations
-from nodes.api.parameters import AskedNode, IfVersion, check_version
+from nodes.api.parameters import AskedNode, IfVersion
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.domain.stations.station import STATION_ID_PATTERN
 from nodes.features.stations.gateway import StationGateway
@@ -21,6 +21,7 @@ from nodes.features.stations.schemas import (
     StationList,
 )
 from nodes.responses.response import Response
+from nodes.responses.versions import check_version
 
 StationPath = Annotated[str, Path(alias="id", pattern=STATION_ID_PATTERN, examples=["CP1"])]
 UnassignedPath = Annotated[
@@ -98,6 +99,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         "unknown-station",
         "station-in-use",
         "reports-outstanding",
+        "record-changed",
     )
     async def delete_station(
         http: HttpRequest,
@@ -107,6 +109,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
             Query(description="delete the station even if it may have unreported energy, which is then not billed"),
         ] = False,
         asked: AskedNode = None,
+        if_version: IfVersion = None,
     ) -> HttpResponse:
         """Deletes the station, and returns the last state.
 
@@ -117,7 +120,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         `reports-outstanding` if a station with points was ever connected, and now is offline, isn't accepted, doesn't
         respond, has a connector in use, or has connected or reported a transaction in the last 10 s.
         """
-        return await handler.respond_at(http, asked, lambda: operator.delete(station_id, is_forced=force))
+        return await handler.respond_at(http, asked, lambda: operator.delete(station_id, if_version, is_forced=force))
 
     @api.delete(
         "/stations/{id}/unassigned/{number}",

@@ -9,7 +9,7 @@ from fastapi import Request as HttpRequest
 from fastapi import Response as HttpResponse
 
 from nodes.api.operations import OPERATORS, Operations
-from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid
+from nodes.api.parameters import AskedNode, IfVersion, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import DriverId
 from nodes.core.core import Core
@@ -24,6 +24,7 @@ from nodes.features.tariffs.schemas import (
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
 from nodes.responses.response import Response
+from nodes.responses.versions import check_version
 from nodes.util.documents.problems import suggestion
 from nodes.util.names import named
 
@@ -83,8 +84,9 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
         GroupAnswer,
         "unknown-group",
         "group-in-use",
+        "record-changed",
     )
-    async def delete_group(http: HttpRequest, name: _GroupPath) -> HttpResponse:
+    async def delete_group(http: HttpRequest, name: _GroupPath, if_version: IfVersion = None) -> HttpResponse:
         """Deletes the group, and returns the last version.
 
         A group defined in the points file is created again at the next start.
@@ -98,19 +100,33 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
             tariffs.put_group(group.name, None, operator(http))
             return ok(_group_json(group))
 
-        return await _run(handler, http, name, respond)
+        return await _run(handler, http, name, respond, if_version)
 
     of_driver = "/{name}/drivers/{driver_id:path}"  # a driver's id may have slashes
 
-    @api.put(of_driver, "addToGroup", "Add a driver to a group", OPERATORS, GroupAnswer, "unknown-group")
-    async def add_to_group(http: HttpRequest, name: _GroupPath, driver_id: _DriverPath) -> HttpResponse:
+    @api.put(
+        of_driver, "addToGroup", "Add a driver to a group", OPERATORS, GroupAnswer, "unknown-group", "record-changed"
+    )
+    async def add_to_group(
+        http: HttpRequest, name: _GroupPath, driver_id: _DriverPath, if_version: IfVersion = None
+    ) -> HttpResponse:
         """Adds the driver, and returns the group."""
-        return await _run(handler, http, name, partial(_with_driver, tariffs, http, driver_id))
+        return await _run(handler, http, name, partial(_with_driver, tariffs, http, driver_id), if_version)
 
-    @api.delete(of_driver, "removeFromGroup", "Take a driver out of a group", OPERATORS, GroupAnswer, "unknown-group")
-    async def remove_from_group(http: HttpRequest, name: _GroupPath, driver_id: _DriverPath) -> HttpResponse:
+    @api.delete(
+        of_driver,
+        "removeFromGroup",
+        "Take a driver out of a group",
+        OPERATORS,
+        GroupAnswer,
+        "unknown-group",
+        "record-changed",
+    )
+    async def remove_from_group(
+        http: HttpRequest, name: _GroupPath, driver_id: _DriverPath, if_version: IfVersion = None
+    ) -> HttpResponse:
         """Removes the driver, and returns the group. Succeeds even if the driver wasn't in the group."""
-        return await _run(handler, http, name, partial(_with_driver, tariffs, http, driver_id))
+        return await _run(handler, http, name, partial(_with_driver, tariffs, http, driver_id), if_version)
 
     return api.router
 
@@ -129,13 +145,18 @@ def _own_point(node: Core, given: str) -> str:
 
 
 async def _run(
-    handler: RequestHandler, http: HttpRequest, name: str, respond: Callable[[GroupVersion], Response]
+    handler: RequestHandler,
+    http: HttpRequest,
+    name: str,
+    respond: Callable[[GroupVersion], Response],
+    seen_version: int | None = None,
 ) -> HttpResponse:
     """Respond to a request about a group at the group's node, or with ``unknown-group`` if the group doesn't exist."""
     node = handler.node
 
     async def if_known(own: str) -> Response:
         if (group := node.actor.tariffs.group(own)) is not None:
+            check_version(seen_version, group.version)
             return respond(group)
         near = suggestion(own, [group.name for group in _present(node)])
         return problem(PROBLEM_TYPES["unknown-group"], f"{node.id} has no group {own}{near}")

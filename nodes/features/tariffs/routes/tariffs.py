@@ -18,7 +18,7 @@ from fastapi import Response as HttpResponse
 
 from nodes.api.middleware.caller import check_token_for, identity_of
 from nodes.api.operations import ANY_TOKEN, OPERATORS, Operations
-from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid, invalid_body
+from nodes.api.parameters import AskedNode, IfVersion, invalid, invalid_body
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import TimeZone
 from nodes.core.core import Core
@@ -43,6 +43,7 @@ from nodes.requests.principal import Role
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem
 from nodes.responses.response import Response
+from nodes.responses.versions import check_version, version_of
 from nodes.util.documents import Finding
 from nodes.util.documents.problems import suggestion
 from nodes.util.long_work import in_thread
@@ -171,14 +172,15 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
         TariffAnswer,
         "unknown-tariff",
         "tariff-in-use",
+        "record-changed",
     )
-    async def delete_tariff(http: HttpRequest, name: _TariffPath) -> HttpResponse:
+    async def delete_tariff(http: HttpRequest, name: _TariffPath, if_version: IfVersion = None) -> HttpResponse:
         """Deletes the tariff, and returns the last version.
 
         The versions stay, for bookings and bills. A tariff defined in the points file is created again at the next
         start.
         """
-        return await at_owner(handler, http, name, partial(_delete, node, tariffs, http))
+        return await at_owner(handler, http, name, partial(_delete, node, tariffs, http, if_version))
 
     return api.router
 
@@ -232,11 +234,14 @@ async def _put(
     return ok(await _View(node, http).json(version) | {"warnings": warnings})
 
 
-async def _delete(node: Core, tariffs: TariffCatalog, http: HttpRequest, own: str) -> Response:
+async def _delete(
+    node: Core, tariffs: TariffCatalog, http: HttpRequest, seen_version: int | None, own: str
+) -> Response:
     version = node.actor.tariffs.current(own)
     view = _View(node, http)
     if version is None:
         return view.unknown(own)
+    check_version(seen_version, version.version)
     if uses := tariffs.uses(own):
         return problem(PROBLEM_TYPES["tariff-in-use"], f"{own} is used by {named(uses)}")
     tariffs.put([TariffEntry(own, None)], operator(http))
@@ -349,10 +354,13 @@ def company_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
     api = Operations("points", "/v1/company")
     node = handler.node
 
-    async def show(_: str) -> Response:
+    def present() -> dict[str, str | None]:
         catalog = node.actor.tariffs
         details = {"address": catalog.company_address, "tax_number": catalog.tax_number, "party": tariffs.party}
-        return ok({"node": node.id, "name": catalog.company} | details)
+        return {"node": node.id, "name": catalog.company} | details
+
+    async def show(_: str) -> Response:
+        return ok(present() | {"version": version_of(present())})
 
     @api.get("", "getCompany", "Get a node's company", OPERATORS, CompanyAnswer)
     async def get_company(http: HttpRequest, asked: AskedNode = None) -> HttpResponse:
@@ -362,8 +370,10 @@ def company_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
         """
         return await at_owner(handler, http, f"{asked or node.id}.", show)
 
-    @api.put("", "putCompany", "Change a node's company", OPERATORS, CompanyAnswer)
-    async def put_company(http: HttpRequest, body: CompanyBody, asked: AskedNode = None) -> HttpResponse:
+    @api.put("", "putCompany", "Change a node's company", OPERATORS, CompanyAnswer, "record-changed")
+    async def put_company(
+        http: HttpRequest, body: CompanyBody, asked: AskedNode = None, if_version: IfVersion = None
+    ) -> HttpResponse:
         """Changes the company's details. Issued bills keep the old details.
 
         The new name holds until `company` in the points file changes.
@@ -371,6 +381,7 @@ def company_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
         given = body.model_dump(exclude_none=True)
 
         async def respond(own: str) -> Response:
+            check_version(if_version, version_of(present()))
             changes = {member: text.strip() or None for member, text in given.items()}
             if changes.get("party", tariffs.party) != tariffs.party and node.outside_parties.current.has_parties():
                 raise invalid("body", "party", f"outside parties know this node as {tariffs.party}", body.party)

@@ -32,7 +32,7 @@ WRITTEN = {
     "trip.confirmed": "stops",
     "trip.aborted": "reason stop",
     "trip.settled": "",
-    "trip.cancel_asked": "by_operator",
+    "trip.cancel_asked": "by_operator seen_versions",
     "trip.cancel_ended": "outcomes",
 }
 

@@ -81,7 +81,7 @@ station: certificate_name inoperative meter_keys shown_after
 station_event: station_id kind code
 station_online: station_id
 tariff: id name definition groups short_form created_by file_digest
-trip: status wanted stops reason outcomes
+trip: status wanted stops reason outcomes seen_versions
 waiting_entry: site_id point_id connector status reason reservation_id replaces
 webhook_message: id receiver
 """

@@ -1,6 +1,7 @@
 """Who may read and change a contact, and what it may hold."""
 
 import asyncio
+from unittest.mock import ANY
 
 import pytest
 
@@ -16,7 +17,7 @@ WRONG_ADDRESSES = ("ana", "a@b", "a@b.c, d@e.f", "a@b.c\n", "Ana <a@b.c>", "a%b.
 async def test_a_change_keeps_other_members_and_a_wrong_one_keeps_all(tmp_path):
     async with running_node(tmp_path) as client:
         empty = {"driver_id": "ana", "email": "", "language": "en", "muted": [], "last_error": None, "has_mail": False}
-        empty["staff_number"] = ""
+        empty |= {"staff_number": "", "version": ANY}
         assert await ok(client, "GET", ANA) == empty
         await ok(client, "PATCH", ANA, {"email": "o'ana+car@works.example", "muted": ["full", "full"]})
         changed = await ok(client, "PATCH", ANA, {"language": "pt"})
