@@ -27,7 +27,7 @@ from nodes.api.costs import Cost
 from nodes.api.documentation import AGE_HEADER, IF_MATCH_HEADER, Responses, problems, success
 from nodes.api.request_handler import respond
 from nodes.api.server.route_table import RouteFacts
-from nodes.cluster.peers.http_encoding import NEVER
+from nodes.requests.conditions import NEVER
 from nodes.requests.principal import SIGNED_IN, Role
 from nodes.responses.problems import PRECONDITION_INVALID, problem
 

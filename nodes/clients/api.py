@@ -17,7 +17,6 @@ from nodes.clients.errors import (
     MissingNode,
     NotFound,
     Problem,
-    Refused,
     TemporaryFailure,
     Unreachable,
 )
@@ -82,6 +81,17 @@ class ListResult:
     """The ids of the nodes that the list itself names as missing."""
 
 
+@dataclass(frozen=True, slots=True)
+class TripCancellation:
+    """A trip after its cancellation, and the stops that aren't cancelled."""
+
+    trip: Trip
+    kept: list[Reservation]
+    """The stops that stay in force."""
+    pending: list[Reservation]
+    """The stops that the coordinator will cancel when their owners respond."""
+
+
 def new_key() -> str:
     """Return a new idempotency key. Use a new key for each operation, and the same key for the operation's retries."""
     return f"client-{secrets.token_hex(12)}"
@@ -91,7 +101,7 @@ class Network:
     """Client for the API's operations, which uses whichever node responds.
 
     Methods that change something take an idempotency key, so that a call can be repeated safely. By default each call
-    has a new key. All methods raise the exceptions of ``HttpClient.ask``.
+    has a new key. ``if_version`` is the version that the user has seen. All methods raise the exceptions of ``HttpClient.ask``.
     """
 
     def __init__(self, client: HttpClient) -> None:
@@ -190,11 +200,12 @@ class Network:
         key: str | None = None,
         departure_ms: int | None = None,
         wanted_wh: int | None = None,
+        if_version: int | None = None,
     ) -> Session:
         """Start the charging session of a reservation. ``max_energy_wh``: free capacity of the battery."""
         body = {"driver_id": driver_id, "max_energy_wh": max_energy_wh}
         body |= {"departure_ms": departure_ms, "wanted_wh": wanted_wh}
-        return await self._command(Session, "POST", f"/v1/reservations/{reservation_id}/start", body, key)
+        return await self._command(Session, "POST", f"/v1/reservations/{reservation_id}/start", body, key, if_version)
 
     async def plug_in(
         self,
@@ -207,6 +218,7 @@ class Network:
         key: str | None = None,
         departure_ms: int | None = None,
         wanted_wh: int | None = None,
+        if_version: int | None = None,
     ) -> Session:
         """Start a charging session at a point, using the driver's reservation if there is a reservation that can start
         now.
@@ -216,7 +228,7 @@ class Network:
         window = {"end_ms": end_ms, "duration_s": duration_s}
         body = {"driver_id": driver_id, "max_energy_wh": max_energy_wh, **window}
         body |= {"departure_ms": departure_ms, "wanted_wh": wanted_wh}
-        return await self._command(Session, "POST", f"/v1/points/{point_id}/start", body, key)
+        return await self._command(Session, "POST", f"/v1/points/{point_id}/start", body, key, if_version)
 
     async def state_needs(
         self,
@@ -226,10 +238,11 @@ class Network:
         departure_ms: int | None = None,
         wanted_wh: int | None = None,
         key: str | None = None,
+        if_version: int | None = None,
     ) -> Session:
         """Tell a site's scheduler when the driver leaves, and the total energy wanted. Replaces both earlier values."""
         body = {"driver_id": driver_id, "departure_ms": departure_ms, "wanted_wh": wanted_wh}
-        return await self._command(Session, "PUT", f"/v1/sessions/{session_id}/needs", body, key)
+        return await self._command(Session, "PUT", f"/v1/sessions/{session_id}/needs", body, key, if_version)
 
     async def meter(
         self,
@@ -253,13 +266,14 @@ class Network:
         *,
         energy_wh: int | None = None,
         key: str | None = None,
+        if_version: int | None = None,
     ) -> Session:
         """End a charging session.
 
         ``energy_wh`` is the final meter reading; by default the last reported reading counts.
         """
         body = {"energy_wh": energy_wh, "driver_id": driver_id}
-        return await self._command(Session, "POST", f"/v1/sessions/{session_id}/stop", body, key)
+        return await self._command(Session, "POST", f"/v1/sessions/{session_id}/stop", body, key, if_version)
 
     async def session(self, session_id: str) -> Session:
         """Return a charging session. Past sessions stay readable."""
@@ -286,9 +300,8 @@ class Network:
         or ``InvalidRequest``, with the failed ``stop`` and any ``alternative``.
         """
         body = {"driver_id": driver_id, "stops": [stop.body() for stop in stops], "coordinator": coordinator}
-        return await self._wait_for_decision(
-            await self.client.ask("POST", "/v1/trips", body=body, key=key or new_key())
-        )
+        reply = await self.client.ask("POST", "/v1/trips", body=body, key=key or new_key())
+        return await self._wait_for(reply, lambda polled: not polled.is_open)
 
     async def trip(self, trip_id: str) -> Trip:
         """Return a trip."""
@@ -300,29 +313,22 @@ class Network:
 
     async def cancel_trip(
         self, trip_id: str, driver_id: str | None = None, *, seen: Iterable[Reservation] = (), key: str | None = None
-    ) -> Trip:
-        """Cancel the stops of a trip, as far as the terms allow.
+    ) -> TripCancellation:
+        """Cancel the stops of a trip, as far as the terms allow, and return what has become of the stops.
 
-        ``seen`` are the stops' reservations as the user saw them. They are cancelled first, because only a stop's owner
-        knows the stop's version. If one has changed, raises ``ReservationChanged`` before any is cancelled. A stop whose
-        owner is down is left to the coordinator.
-
-        At the deadline, the trip's last known state is returned.
+        ``seen`` are the stops' reservations as the user saw them. A stop that has changed since then is kept. Raises
+        ``Refused`` if no stop can be cancelled.
         """
-        reserved = {stop.id: stop for stop in seen if stop.status == "RESERVED"}
-        readable = (await look_up(self.reservation, reserved)).items
-        for present in readable:
-            if present.raw["witness"] != reserved[present.id].raw["witness"]:
-                raise ReservationChanged(present)
-        for stop in readable:
-            try:
-                await self.cancel(stop, driver_id)
-            except Refused as refusal:
-                if refusal.kind != "too-late-to-cancel":
-                    raise
-        query = {"driver_id": driver_id}
+        # A stop that is still pending gets a new version when its owner learns of the trip's confirmation.
+        versions = [f"{stop.id}:{stop.version}" for stop in seen if stop.status == "RESERVED"]
+        query = {"driver_id": driver_id, "if_stop": versions}
         reply = await self.client.ask("DELETE", f"/v1/trips/{trip_id}", key=key or new_key(), query=query)
-        return await self._wait_for_decision(reply)
+        trip = await self._wait_for(reply, lambda polled: not polled.stops_with("PENDING"))
+        pending = trip.stops_with("PENDING")
+        # The coordinator doesn't know whether a stop that it has left alone is over by now.
+        left_alone = {stop.id: stop for stop in trip.stops if stop.is_open and stop not in pending}
+        left_alone |= {stop.id: stop for stop in (await look_up(self.reservation, left_alone)).items}
+        return TripCancellation(trip, [stop for stop in left_alone.values() if stop.is_open], pending)
 
     async def nodes(self) -> list[KnownNode]:
         """Return the membership view of the answering node, which comes first in the list."""
@@ -387,8 +393,11 @@ class Network:
         visit = (await visit_company(self, ask)).unrefused()
         return ListResult([item for items in visit.responses.values() for item in items], list(visit.missing))
 
-    async def _command[T: ApiObject](self, kind: type[T], method: str, path: str, body: Json, key: str | None) -> T:
-        return kind.read((await self.client.ask(method, path, body=body, key=key or new_key())).data)
+    async def _command[T: ApiObject](
+        self, kind: type[T], method: str, path: str, body: Json, key: str | None, if_version: int | None = None
+    ) -> T:
+        reply = await self.client.ask(method, path, query={"if_version": if_version}, body=body, key=key or new_key())
+        return kind.read(reply.data)
 
     async def _change(
         self, seen: Reservation, method: str, query: Query, body: Json | None, key: str | None, *, is_done: bool
@@ -410,18 +419,18 @@ class Network:
             raise
         return Reservation.read(reply.data)
 
-    async def _wait_for_decision(self, reply: Reply) -> Trip:
-        """Poll an accepted trip (202) until the status changes or the deadline passes. Return the last known state."""
+    async def _wait_for(self, reply: Reply, is_done: Callable[[Trip], bool]) -> Trip:
+        """Poll an accepted trip (202) until it is done or the deadline passes. Return the last known state."""
         loop = asyncio.get_running_loop()
         deadline_s = loop.time() + self.client.retry_policy.deadline_s
         trip = Trip.read(reply.data)
         while reply.status == 202 and loop.time() < deadline_s:
             await asyncio.sleep(_PENDING_POLL_S)
             try:
-                trip, before = await self.trip(trip.id), trip
+                trip = await self.trip(trip.id)
             except ClientError:  # raising it would look as if the trip had not been accepted
                 break
-            if not trip.is_open and trip.status != before.status:
+            if is_done(trip):
                 break
         return trip
 

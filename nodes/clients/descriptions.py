@@ -11,6 +11,7 @@ from nodes.clients.times import next_minute_ms
 from nodes.domain.amounts import cost_minor
 
 if TYPE_CHECKING:
+    from nodes.clients.api import TripCancellation
     from nodes.clients.objects import (
         Entry,
         Point,
@@ -166,6 +167,15 @@ def outcome_text(outcome: Reservation | Entry | Problem, localizer: Localizer, n
             until = localizer.moment(outcome.wait_until_ms, now_ms)
             status = localizer("waiting.position", position=outcome.position, when=until)
     return f"{plain(place)}, {wanted_time(outcome, localizer, now_ms)}: {status}"
+
+
+def cancellation_text(result: TripCancellation, localizer: Localizer, now_ms: int) -> str:
+    """Return a line that says whether a trip is cancelled, and a line for each stop that is not."""
+    is_whole = not (result.kept or result.pending)
+    lines = [localizer("cancelled" if is_whole else "trip_not_cancelled", what=plain(result.trip.id))]
+    lines += [localizer("stop_kept", stop=outcome_text(stop, localizer, now_ms), id=stop.id) for stop in result.kept]
+    lines += [localizer("stop_to_cancel", point=plain(stop.point_id)) for stop in result.pending]
+    return "\n".join(lines)
 
 
 def point_sheet(point: Point, localizer: Localizer, now_ms: int) -> Text:

@@ -99,23 +99,34 @@ class Operator:
         return Point.read((await self._client.ask("POST", "/v1/points", body=new.body(), key=key or new_key())).data)
 
     async def change_point(
-        self, point_id: str, change: PointChange, *, key: str | None = None, version: str | None = None
+        self,
+        point_id: str,
+        change: PointChange,
+        *,
+        key: str | None = None,
+        version: str | None = None,
+        if_version: int | None = None,
     ) -> Point:
         """Change a point.
 
         If ``version`` is given (epoch and sequence number, such as ``2-17``), raises ``Refused`` if the point has
-        changed since.
+        changed since. ``if_version`` does the same for the point's ``settings_version``, which bookings don't change.
         """
-        return await self._patch(point_id, change.body(), key, version)
+        return await self._patch(point_id, change.body(), key, version, if_version)
 
-    async def report_fault(self, point_id: str, fault: str, *, key: str | None = None) -> Point:
+    async def report_fault(
+        self, point_id: str, fault: str, *, key: str | None = None, if_version: int | None = None
+    ) -> Point:
         """Report a fault, or the end of a fault with an empty text.
 
         A faulty point takes no sessions, and a running session ends unbilled.
         """
-        return await self._patch(point_id, {"fault": fault}, key, None)
+        return await self._patch(point_id, {"fault": fault}, key, None, if_version)
 
-    async def _patch(self, point_id: str, body: Json, key: str | None, version: str | None) -> Point:
+    async def _patch(
+        self, point_id: str, body: Json, key: str | None, version: str | None, if_version: int | None
+    ) -> Point:
         path = f"/v1/points/{point_id}"
-        reply = await self._client.ask("PATCH", path, body=body, key=key or new_key(), version=version)
+        query = {"if_version": if_version}
+        reply = await self._client.ask("PATCH", path, query=query, body=body, key=key or new_key(), version=version)
         return Point.read(reply.data)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 import orjson
 
 from nodes.clients.errors import (
+    OUTCOME_UNKNOWN,
     BadInput,
     ClientError,
     InvalidResponse,
@@ -182,6 +183,8 @@ class Localizer:
             window = self.span(present.start_ms, present.end_ms, now_ms)
             status = self.reservation_status(present.status)
             text = f"{text.removesuffix('.')} ({plain(present.point_id)}, {window}: {status})"
+        if error.outcome == OUTCOME_UNKNOWN and error.key is None and error.status < 500:
+            return self("earlier_attempt", why=plain(error))  # the refusal may be due to the request's own effect
         is_own = isinstance(error, Refused) and error.is_own_booking
         return text[0].lower() + text[1:].removesuffix(".") + (self("own_booking") if is_own else unused)
 

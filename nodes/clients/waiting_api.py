@@ -4,14 +4,17 @@ from collections.abc import Sequence
 from contextlib import suppress
 from datetime import date
 from functools import cached_property
+from itertools import batched
 from typing import Any
 
 from nodes.clients.api import ListResult, Network, PointFilters, new_key, read_items
-from nodes.clients.errors import ClientError, Problem, Refused, problem_from
+from nodes.clients.errors import OUTCOME_UNKNOWN, ClientError, Problem, Refused, problem_from
+from nodes.clients.http_client import Reply
 from nodes.clients.objects import ApiObject, Entry, Point, Reservation
 from nodes.clients.times import day_of, parse_day
 from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
+from nodes.requests.actions import CANCELLATIONS_MAX
 
 
 class DayResult(ApiObject):
@@ -103,9 +106,11 @@ class Waiting:
         """Return a driver's waiting entries on all nodes, oldest first."""
         return await self._network.collect(Entry, "/v1/waiting", {"driver_id": driver_id})
 
-    async def leave(self, entry_id: str, if_version: int | None = None) -> Entry:
+    async def leave(self, entry_id: str, if_version: int | None = None, *, key: str | None = None) -> Entry:
         """Leave the line. Raises ``Refused`` if the entry has been booked, or no longer has the version ``if_version``."""
-        return await self._network.read(Entry, "DELETE", f"/v1/waiting/{entry_id}", query={"if_version": if_version})
+        query = {"if_version": if_version}
+        reply = await self._client.ask("DELETE", f"/v1/waiting/{entry_id}", query=query, key=key or new_key())
+        return Entry.read(reply.data)
 
     async def between(self, driver_id: str, first_day: str, last_day: str) -> ListResult:
         """Return the entries and unused reservations that begin on these days, without the stops of trips.
@@ -137,14 +142,30 @@ class Waiting:
         zones = [point.site_time_zone or point.time_zone async for point in points if point.site_id == booking.site_id]
         return next(filter(None, zones), None)
 
-    async def cancel(self, booking: Reservation | Entry) -> Reservation | Entry | Problem:
-        """Cancel a reservation or leave a line. A refusal is returned, so that a caller can go on with other days."""
-        try:
-            if isinstance(booking, Entry):
-                return await self.leave(booking.id, booking.version)
-            return await self._network.cancel(booking, booking.driver_id)
-        except Refused as refusal:
-            return refusal
+    async def cancel(
+        self, bookings: Sequence[Reservation | Entry], driver_id: str
+    ) -> list[Reservation | Entry | Problem]:
+        """Cancel reservations and leave lines, unless they have changed since they were read. Returns each outcome."""
+        outcomes: list[Reservation | Entry | Problem] = []
+        for batch in batched(bookings, CANCELLATIONS_MAX, strict=False):
+            body = {"items": [{"id": booking.id, "version": booking.version} for booking in batch]}
+            reply = await self._client.ask(
+                "POST", "/v1/cancellations", query={"driver_id": driver_id}, body=body, key=new_key(), is_open=_is_open
+            )
+            for booking, item in zip(batch, reply.data["items"], strict=True):
+                is_done = item["status"] < 400
+                outcomes.append(
+                    booking.read(item["body"]) if is_done else problem_from(item["status"], item["body"], None)
+                )
+        return outcomes
+
+
+def _is_open(reply: Reply) -> bool:
+    """Whether a response about several bookings leaves the outcome of one unknown. A node of 0.16.0 settles nothing."""
+    problems = (
+        problem_from(item["status"], item["body"], None) for item in reply.data["items"] if item["status"] >= 400
+    )
+    return any(problem.outcome == OUTCOME_UNKNOWN or problem.kind == "precondition-invalid" for problem in problems)
 
 
 def _read_booking(status: int, body: object) -> Reservation | Entry:

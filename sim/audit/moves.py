@@ -61,36 +61,41 @@ def _check_ends(audit_input: AuditInput, log: PointLog, findings: Findings) -> N
 
 
 def check_named_versions(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that no move or cancellation changed another version of a reservation than its ``if_version`` (P5)."""
-    points = {request.attempts[0].point for request in audit_input.requests if _named_version(request) is not None}
+    """Check that no request changed another version of a reservation than the request named (P5)."""
     for log in audit_input.logs.values():
         state = PointState(log.point_id)
-        for event in log.events if log.point_id in points else ():
+        for event in log.events:
             before = state.reservations.get(event.data.get("reservation_id", ""))
             state.apply(event)
-            if before is None or not (causes := _causes(audit_input, event)):
+            if before is None or not (causes := _causes(audit_input, event, before)):
                 continue
-            findings.checked += 1
-            if all(_named_version(request) not in (None, before.seq) for request in causes):
-                message = f"{before.id} was changed in version {before.seq}, but the request named version {_named_version(causes[0])}"
+            named = [_named_version(request, before) for request in causes]
+            findings.checked += any(version is not None for version in named)
+            # A start without a reservation makes one in the same change, and names the version 0.
+            is_new = (before.seq + 1, before.created_ms) == (event.seq, event.at_ms) and event.type == "session.started"
+            if not any(version in (None, before.seq) or (is_new and version == 0) for version in named):
+                message = f"{before.id} was changed in version {before.seq}, but the request named version {named[0]}"
                 asked = [request.attempts[-1] for request in causes]
                 findings.violated("version-ignored", log.point_id, message, operations=asked, events=[event])
 
 
-def _named_version(request: Request) -> int | None:
-    first = request.attempts[0]
-    return first.asked.get("if_version") if first.f in ("move", "cancel") else None
+def _named_version(request: Request, reservation: ReservationRow) -> int | None:
+    """Return the version of a reservation that a request has named, or None."""
+    asked = request.attempts[0].asked
+    if request.attempts[0].f == "cancel_trip":
+        asked = {"if_version": asked.get("if_stop", {}).get(reservation.id)}
+    return asked.get("if_version")
 
 
-def _causes(audit_input: AuditInput, event: Event) -> list[Request]:
-    """Return the requests of which one has caused an event; none if the history can't tell."""
+def _causes(audit_input: AuditInput, event: Event, reservation: ReservationRow) -> list[Request]:
+    """Return the requests of which one has caused a reservation's event; none if the history can't tell."""
     callers = audit_input.callers_of(event)
     is_moved_away = event.data.get("to_point_id") is not None and event.data.get("to_site_id") is None
     if is_moved_away:
         moves = audit_input.callers.about("move", event.data["reservation_id"])
         callers = [request for request in moves if request.may_have_acted]
     # A request that names the event's own version came later, and has changed nothing.
-    earlier = [request for request in callers if _named_version(request) != event.seq]
+    earlier = [request for request in callers if _named_version(request, reservation) != event.seq]
     acknowledged = [
         request
         for request in earlier

@@ -104,6 +104,8 @@ class Stay:
         """Cached results of ``charge_of``, by point."""
         self._arrived_s: float | None = None
         """When the driver came to the last reserved point."""
+        self._started: tuple[str, int] | None = None
+        """The last session that began under a reservation, and the end of that reservation at the time."""
 
     def arrive(self, reservation: Json, until_s: float) -> Generator[Event, Any, RequestOutcome]:
         """Drive to the reserved point and plug in. Waits for a point that is still in use, until ``until_s``.
@@ -120,9 +122,10 @@ class Stay:
         value = {"reservation_id": reservation["id"], "max_energy_wh": charge.room_wh}
         while not driver.client.closing.triggered:
             yield from wait_for_bay(driver, reservation["point_id"])
-            request = Request(reservation["point_id"], action, driver.new_key())
-            outcome = yield from driver.send_with_retries("start", request, value)
+            version = reservation.get("version")
+            outcome = yield from driver.press("start", reservation["point_id"], action, value, version)
             if outcome.kind == "ok":
+                self._started = outcome.body["id"], reservation["end_ms"]
                 driver.client.queue.taken(reservation["point_id"])
                 return outcome
             body = outcome.body if isinstance(outcome.body, dict) else {}
@@ -208,8 +211,13 @@ class Stay:
             session, (plugged_s, window_end_s, leaves_s), energy_wh, intake.full_s, is_shared=supply is not None
         )
         # 3. Stop the session, and log the power that has flowed.
-        request = Request(point_id, Stop(session["id"], energy_wh, driver.id), driver.new_key())
-        outcome = yield from driver.send_with_retries("stop", request, {"id": session["id"], "energy_wh": energy_wh})
+        # The start's version is the reservation's, too, unless the driver or the node has extended the reservation.
+        is_as_started = client.has_nodes and self._started == (session["id"], round(end_civil_s * _MS))
+        version = session["witness"][1] if is_as_started else None
+        stop = Stop(session["id"], energy_wh, driver.id)
+        outcome = yield from driver.press(
+            "stop", point_id, stop, {"id": session["id"], "energy_wh": energy_wh}, version
+        )
         client.queue.freed(point_id)
         segments = intake.segments
         if outcome.kind == "ok":

@@ -1,5 +1,6 @@
 """The actions that all drivers share: request with retries, search, wait."""
 
+import math
 from collections.abc import Callable, Generator, Hashable, Iterable
 from functools import cached_property
 from math import degrees
@@ -10,7 +11,8 @@ from typing import Any
 from simpy.events import Event
 
 from nodes.core.point_search.places import EARTH_RADIUS_M
-from nodes.domain.commands import Cancel, MoveReservation
+from nodes.domain.commands import Cancel, MoveReservation, PlugIn, StartReservation, Stop
+from nodes.domain.frozen import replaced
 from nodes.domain.ids import owner_of, point_of
 from nodes.requests.actions import ReadReservation
 from nodes.requests.request import Request
@@ -31,6 +33,8 @@ _SITE_SEARCH_LIMIT = 1_000
 _REQUESTS_PER_LANE = 1_000_000
 """Distance between the lanes' numbers of keys and of processes."""
 _STOP_PATIENCE_S = 900
+_GIVING_UP_SHARE = 0.3
+"""Share of the attempts without a response after which a driver of an exploration gives up."""
 _STOP_PAUSE_S = 30
 """For how long, and how often, a driver's app tries to end a charge whose node is out of reach, in the drivers' time."""
 _MS = 1000
@@ -118,6 +122,8 @@ class Driver:
     ) -> Generator[Event, Any, RequestOutcome]:
         """Send a request, and repeat it with the same key, through another node, while its outcome is unknown.
 
+        A driver who gives up without knowing the outcome settles the request.
+
         A ``patient`` driver also retries when the owner is unreachable or overloaded; others choose another point. A
         request that the node has accepted but not decided (202) is not repeated, because the caller can poll for the
         decision. A stop is repeated also beyond ``client.retries_max``.
@@ -145,18 +151,49 @@ class Driver:
             if outcome.needs_another_node:
                 self._use_next_node()
             elif not (patient and outcome.may_be_retried):
-                return outcome
+                return (yield from self._settle(f, request, value, outcome, began_s))
             # 3. Pause before the next attempt, or give up.
-            if attempt < client.scenario.client.retries_max:
+            if attempt < client.scenario.client.retries_max and not self._gives_up_early(request):
                 yield client.environment.timeout(max(outcome.retry_after_s, self._backoff_s(attempt)) * client.scale)
             elif f == "stop" and self._still_tries_to_stop(self.now_s - began_s):
                 pause_s = max(outcome.retry_after_s * client.scale, _STOP_PAUSE_S)
                 yield client.environment.timeout(pause_s) | client.closing
             else:
-                return outcome
+                return (yield from self._settle(f, request, value, outcome, began_s))
             attempt += 1
             if request.key is None:  # the history shows other retries by their key
                 value = value | {"retry": True}
+
+    def _gives_up_early(self, request: Request) -> bool:
+        """Draw whether an exploration's driver gives up a request of unknown outcome while an attempt may be on its way."""
+        client = self.client
+        if not client.scenario.virtual.is_exploration or request.key not in client.unknown:
+            return False
+        return client.randomness.stream("giving_up", f"{self.plan.vehicle} {self.now_s}").random() < _GIVING_UP_SHARE
+
+    def _settle(
+        self, f: str, request: Request, value: Json, last: RequestOutcome, began_s: float
+    ) -> Generator[Event, Any, RequestOutcome]:
+        """Give up a request, and return its outcome; ``last`` if that is known, or if the node doesn't tell."""
+        client = self.client
+        if request.key not in client.unknown or not client.scenario.client.retries_max:
+            return last
+        given_up = replaced(request, is_given_up=True, age_s=math.ceil(self.now_s - began_s))
+        outcome: RequestOutcome = yield client.send_as_event(self._identity, f, self._node_id, given_up, value)
+        return outcome if request.key not in client.unknown or outcome.is_under_way else last
+
+    def press(
+        self, f: str, point_id: str, action: StartReservation | PlugIn | Stop, value: Json, version: int | None
+    ) -> Generator[Event, Any, RequestOutcome]:
+        """Start or stop a charge, whose reservation the driver has seen in ``version``; None if the driver has seen none.
+
+        If the reservation has changed, the driver, who stands at the point, presses again.
+        """
+        request = Request(point_id, action, self.new_key(), if_version=version if self.client.has_nodes else None)
+        outcome = yield from self.send_with_retries(f, request, value)
+        if outcome.error == "record-changed":
+            outcome = yield from self.send_with_retries(f, Request(point_id, action, self.new_key()), value)
+        return outcome
 
     def change(
         self, f: str, action: Cancel | MoveReservation, value: Json, version: int | None

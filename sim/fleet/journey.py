@@ -185,10 +185,15 @@ class Journey:
     def _cancel_trip(self, trip: Json) -> Generator[Event, Any, RequestOutcome]:
         """Cancel the stops that the terms still allow to cancel."""
         driver = self._driver
-        request = Request(
-            trip["id"], CancelTrip(trip["id"], driver.id), driver.new_key(), if_version=trip.get("version")
-        )
         value = {"id": trip["id"], "driver_id": driver.id}
+        versions: dict[str, int] = {}
+        if driver.client.scenario.virtual.is_exploration:  # only a stop's owner knows the stop's version
+            for stop in trip["stops"]:
+                if (seen := (yield from driver.read(stop["id"]))) is not None and seen["status"] == "RESERVED":
+                    versions[stop["id"]] = seen["version"]
+            value["if_stop"] = versions
+        action = CancelTrip(trip["id"], driver.id, stop_versions=tuple(versions.items()))
+        request = Request(trip["id"], action, driver.new_key(), if_version=trip.get("version"))
         outcome = yield from driver.send_with_retries("cancel_trip", request, value)
         # While the node is still cancelling (202), the same request polls for the result.
         for _ in range(_POLLS_MAX):

@@ -34,13 +34,13 @@ class Outcome(IntEnum):
         return self.name.lower()
 
 
-def outcome_of(kind: str, status: int | None) -> Outcome:
-    """Return the outcome of a completion from its ``type`` and HTTP status, if there was a response."""
+def outcome_of(kind: str, status: int | None, error: str | None = None) -> Outcome:
+    """Return the outcome of a completion from its ``type``, and its HTTP status and problem type, if it has any."""
     if kind == "ok":
         return Outcome.ACCEPTED
     if kind == "info":
         return Outcome.UNKNOWN
-    undecided = status is None or status == 429 or status >= 500
+    undecided = status is None or status == 429 or status >= 500 or error == "request-abandoned"
     return Outcome.UNAVAILABLE if undecided else Outcome.REFUSED
 
 

@@ -282,7 +282,7 @@ class Recorder:
         if identity not in self._open:
             raise ValueError(f"process {line['process']} completes a {f} that it never invoked")
         sent, first_stop, invoked = self._open.pop(identity)
-        outcome = outcome_of(line["type"], line.get("status"))
+        outcome = outcome_of(line["type"], line.get("status"), line.get("error"))
         if key is not None and outcome not in _UNDECIDED:
             self._undecided.pop(key, None)
         if f == "operate" and outcome is Outcome.ACCEPTED and point is not None:

@@ -24,6 +24,7 @@ never invokes again; the vehicle continues under a new process number.
                     response was durable under its key]`` when the owner sent the response. The record ``sent`` lists the
                     same for messages that reached no client
 ``key``             idempotency key
+``given_up``        of an invoke: true if the client gives the request up, and only asks for its outcome
 ``trip``            trip id: of a trip that is cancelled or read, and of the trip in a response to ``trip``
 ``intended_ns``     of an invoke: when the request should have been sent. Latency counts from here, so that a slow client
                     does not hide it (coordinated omission)

@@ -42,7 +42,7 @@ class RecentRequests:
         elif (due_ns := self._due_ns.pop(line["process"], None)) is not None:
             self._ended_ns.append(line["time_ns"])
             self._latencies_ns.append(line["time_ns"] - due_ns)
-            if kind != "ok" and outcome_of(kind, line.get("status")) in _UNDECIDED:
+            if kind != "ok" and outcome_of(kind, line.get("status"), line.get("error")) in _UNDECIDED:
                 self._errors += 1
 
     def figures(self, now_ns: int) -> Recent:

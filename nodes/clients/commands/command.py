@@ -4,7 +4,7 @@ import inspect
 import os
 import sys
 from collections.abc import Awaitable, Callable, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import IntEnum
 from functools import cached_property
 from pathlib import Path
@@ -77,6 +77,8 @@ def exit_code_of(error: ClientError) -> ExitCode:
     """Return the exit code of a command that fails with this error."""
     if isinstance(error, MissingNode) and error.reason == "token_refused":
         return ExitCode.NOT_ALLOWED
+    if isinstance(error, Problem) and error.kind in ("request-abandoned", "outcome-lost"):
+        return ExitCode.UNREACHABLE
     return next((code for kind, code in _EXIT_CODES if isinstance(error, kind)), ExitCode.ERROR)
 
 
@@ -158,6 +160,8 @@ class Settings:
     language: str | None = None
     json: bool = False
     is_driver_from_environment: bool = False
+    has_key: bool = False
+    """Whether the user has chosen the idempotency key, and so may repeat the command later."""
 
     def with_defaults(self, defaults: Settings | None) -> Settings:
         """Return the settings with missing values taken from ``defaults``, the options before the subcommand."""
@@ -239,6 +243,8 @@ def open_network(settings: Settings) -> Network:
     from nodes.clients.http_client import HttpClient, RetryPolicy, Token
 
     retry_policy = RetryPolicy() if settings.deadline_s is None else RetryPolicy(deadline_s=settings.deadline_s)
+    if settings.has_key:
+        retry_policy = replace(retry_policy, settle_s=0)
     token = Token(settings.token(), settings.token)
     return Network(HttpClient(settings.nodes or DEFAULT_NODES, token=token, retry_policy=retry_policy))
 
@@ -259,6 +265,7 @@ class CommandContext:
         self.network = network
         self.localizer = localizer_from(settings)
         self.now_ms = now_ms()
+        network.client.on_unchecked = lambda: self.warn(self.localizer("unchecked"))
 
     @property
     def json(self) -> bool:
@@ -383,6 +390,7 @@ def add_command(app: typer.Typer, function: CommandFunction[...], name: str | No
     def command(ctx: typer.Context, **options: Any) -> None:
         _unset_environment(ctx, options)
         settings = settings_from(options).with_defaults(ctx.obj)
+        settings.has_key = options.get("key") is not None
         # typer passes the parameters of the signature below; without the shared options, these are the function's own.
         run(settings, lambda context: function(context, **options))
 
@@ -441,7 +449,8 @@ def print_error(settings: Settings, error: ClientError) -> None:
         lines = [localizer("stop_refused", n=error.stop + 1, why=lines[0])]
     if isinstance(error, Problem) and error.alternative is not None:
         lines.append(localizer.offer(error.alternative, now))
-    if error.outcome == OUTCOME_UNKNOWN and error.key is not None:
+    is_lost = isinstance(error, Problem) and error.kind == "outcome-lost"
+    if error.outcome == OUTCOME_UNKNOWN and error.key is not None and not is_lost:
         lines.append(localizer("retry_key", key=error.key))
     for line in lines:
         typer.echo(f"recarga: {line}", err=True)

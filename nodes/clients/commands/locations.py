@@ -52,9 +52,10 @@ async def _set(
     ask = context.network.client.ask
     query = {"node": server}
     try:
-        body = (await ask("GET", _path(location_id), query=query)).data["definition"]
+        seen = (await ask("GET", _path(location_id), query=query)).data
     except NotFound:
-        body = {"evses": []}
+        seen = {"definition": {"evses": []}, "version": 0}
+    body = seen["definition"]
     if point:
         former = {evse["point_id"]: evse for evse in body["evses"]}
         body["evses"] = [former.get(point_id, {"point_id": point_id}) for point_id in point]
@@ -67,7 +68,8 @@ async def _set(
         "time_zone": time_zone,
     }
     body |= {member: text or None for member, text in given.items() if text is not None}
-    _print(context, [(await ask("PUT", _path(location_id), query=query, body=body)).data])
+    saved = await ask("PUT", _path(location_id), query=query | {"if_version": seen.get("version")}, body=body)
+    _print(context, [saved.data])
 
 
 async def _import(

@@ -115,12 +115,16 @@ async def _agree(
 
     async def state_terms(node_id: str) -> Partner:
         known = await context.network.items(Partner, "/v1/partners", node=node_id)
-        own = next((known_partner.raw["own"] for known_partner in known if known_partner.node == partner), None) or {}
+        seen: Json = next(
+            (known_partner.raw for known_partner in known if known_partner.node == partner), {"version": 0}
+        )
+        own = seen.get("own") or {}
         is_new = not (own.get("accept_drivers") or own.get("send_drivers"))
         body: Json = {"group": group, "time_zone": time_zone, "offline_cards_s": offline_s}
         for name, given in (("accept_drivers", accept), ("send_drivers", send)):
             body[name] = (is_new or own[name]) if given is None else given
-        return await context.network.read(Partner, "PUT", _path(partner), body, {"node": node_id})
+        query = {"node": node_id, "if_version": seen.get("version")}
+        return await context.network.read(Partner, "PUT", _path(partner), body, query)
 
     await _change(context, partner, server, state_terms)
 

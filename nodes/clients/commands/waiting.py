@@ -88,16 +88,15 @@ async def cancel_days(
     """
     api = waiting_api(context)
     localizer = context.localizer
-    found = await api.between(await context.driver(), first_day, last_day)
+    driver_id = await context.driver()
+    found = await api.between(driver_id, first_day, last_day)
     context.warn_unavailable(found.errors)
-    if not found.items:
+    if not (found.items or found.errors):
         context.warn(localizer("days_off.none"))
-    elif is_asked(yes):
+    elif found.items and is_asked(yes):
         context.confirm(localizer("days_off.confirm", n=len(found.items)))
-    outcomes = []
-    for booking in found.items:
-        outcome = await api.cancel(booking)
-        outcomes.append(outcome)
+    outcomes = await api.cancel(found.items, driver_id)
+    for booking, outcome in zip(found.items, outcomes, strict=True):
         text = f"{plain(booking.id)}  {outcome_text(outcome, localizer, context.now_ms)}"
         if isinstance(outcome, Problem):
             context.warn(text)

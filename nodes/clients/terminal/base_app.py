@@ -36,6 +36,7 @@ class BaseApp(App[None]):
         self.network = network
         self.quick = Network(network.client.with_retry_policy(_BACKGROUND))
         self.localizer = localizer
+        network.client.on_unchecked = lambda: self.show_message(localizer("unchecked"))
         self.state = AppState()
         self.live = LiveUpdates(self.quick, self.state, self._state_changed)
         self.live.tariffs = localizer.tariffs

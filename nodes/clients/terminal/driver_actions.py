@@ -5,7 +5,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from nodes.clients.api import Network
-from nodes.clients.descriptions import outcome_text, price_of
+from nodes.clients.descriptions import cancellation_text, outcome_text, price_of
 from nodes.clients.errors import OUTCOME_NONE, ClientError, Problem, TemporaryFailure, Unreachable
 from nodes.clients.input import driver_of
 from nodes.clients.objects import Entry, Point, Reservation, ReservationChanged, Session
@@ -126,15 +126,18 @@ class DriverActions(Actions):
         """Start a charging session after confirmation, and show its progress. Without a reservation, ask for how long."""
         if not self._has_driver():
             return
-        if isinstance(what, Point) and not self._state.can_start(what, now_ms()):
+        held = what if isinstance(what, Reservation) else self._state.startable(what, now_ms())
+        if held is not None:
+            self._app.run_worker(self._charge(held), group="act")
+        elif isinstance(what, Point):
             self._walk_in(what)
-        else:
-            self._app.run_worker(self._charge(what), group="act")
 
     def _walk_in(self, point: Point) -> None:
         async def send(request: WindowRequest) -> Session:
             duration_s = request.length_ms // 1000
-            return await self._network.plug_in(point.id, self._state.driver_id, duration_s=duration_s, key=request.key)
+            return await self._network.plug_in(
+                point.id, self._state.driver_id, duration_s=duration_s, key=request.key, if_version=0
+            )
 
         def done(session: Session | None) -> None:
             if session is not None:
@@ -145,15 +148,11 @@ class DriverActions(Actions):
         screen = BookingScreen(title, label, self._localizer, None, _DEFAULT_CHARGE, send, zone_name=point.local_zone)
         self._app.push_screen(screen, done)
 
-    async def _charge(self, what: Point | Reservation) -> None:
-        point_id = what.id if isinstance(what, Point) else what.point_id
-        if not await self.is_confirmed(self._localizer("ask.charge", point=self._point_name(point_id))):
+    async def _charge(self, held: Reservation) -> None:
+        if not await self.is_confirmed(self._localizer("ask.charge", point=self._point_name(held.point_id))):
             return
-        driver_id = self._state.driver_id
-        if isinstance(what, Point):
-            session = await self.call(self._network.plug_in(what.id, driver_id))
-        else:
-            session = await self.call(self._network.start(what.id, driver_id))
+        seen_version = held.version if held.status == "RESERVED" else None  # a running charge is only shown again
+        session = await self.call(self._network.start(held.id, self._state.driver_id, if_version=seen_version))
         if session is not None:
             self._show_started(session)
 
@@ -189,13 +188,19 @@ class DriverActions(Actions):
         stops = [stop for stop in self._state.reservations.values() if stop.trip_id == reservation.trip_id]
         what = f"{self._point_name(reservation.point_id)}, {self._window(reservation)}"
         answers = [("yes", self._localizer("yes"))]
+        question = self._localizer("ask.cancel", what=what)
         if reservation.trip_id is not None:
+            late = (stop for stop in stops if _is_too_late_to_cancel(stop))
+            question += "".join(
+                f"\n{self._localizer('stop_too_late', point=self._point_name(stop.point_id))}" for stop in late
+            )
             answers = [("yes", self._localizer("only_this")), ("trip", self._localizer("whole_trip"))]
-        answer = await self.choose(self._localizer("ask.cancel", what=what), *answers)
+        answer = await self.choose(question, *answers)
         driver_id = self._state.driver_id or None
         if answer == "trip" and reservation.trip_id is not None:
-            trip = await self._network.cancel_trip(reservation.trip_id, driver_id, seen=stops)
-            self._app.show_message(self._localizer("cancelled", what=plain(trip.id)))
+            result = await self._network.cancel_trip(reservation.trip_id, driver_id, seen=stops)
+            text = cancellation_text(result, self._localizer, now_ms())
+            self._app.show_message(text, is_error=bool(result.kept or result.pending))
         elif answer == "yes":
             self._state.reservations[reservation.id] = await self._network.cancel(reservation, driver_id)
             self._app.show_message(self._localizer("cancelled", what=what))
@@ -314,6 +319,10 @@ async def resolve_user(option: str | None, network: Network, state: AppState) ->
             await asyncio.sleep(_IDENTITY_RETRY_S)
     if option is not None or state.identity.role != "operator":
         state.driver_id = driver_of(option, state.identity)
+
+
+def _is_too_late_to_cancel(stop: Reservation) -> bool:
+    return stop.status == "ACTIVE" or (stop.cancel_until_ms is not None and stop.cancel_until_ms < now_ms())
 
 
 def _input_text(start_ms: int, localizer: Localizer) -> str:

@@ -79,7 +79,9 @@ class OperatorActions(Actions):
 
         async def send(key: str) -> Point:
             changes = change_from(point, values)
-            return point if changes.is_empty else await self._operator.change_point(point.id, changes, key=key)
+            if changes.is_empty:
+                return point
+            return await self._operator.change_point(point.id, changes, key=key, if_version=point.settings_version)
 
         title = self._localizer("ask.change", point=plain(point.name))
         label = self._localizer("key.change")
@@ -93,7 +95,7 @@ class OperatorActions(Actions):
         question = self._localizer("ask.in" if point.maintenance else "ask.out", point=plain(point.name))
         if await self.is_confirmed(question):
             change = PointChange(maintenance=not point.maintenance)
-            changed = await self.call(self._operator.change_point(point.id, change))
+            changed = await self.call(self._operator.change_point(point.id, change, if_version=point.settings_version))
             if changed is not None:
                 self._store(changed, "changed")
                 await self._show_affected(changed)
@@ -112,7 +114,7 @@ class OperatorActions(Actions):
 
     async def _mend(self, point: Point) -> None:
         if await self.is_confirmed(self._localizer("ask.mended", fault=plain(point.fault))):
-            changed = await self.call(self._operator.report_fault(point.id, ""))
+            changed = await self.call(self._operator.report_fault(point.id, "", if_version=point.settings_version))
             if changed is not None:
                 self._store(changed, "changed")
 

@@ -189,10 +189,12 @@ class AppState:
             if reservation.point_id == point_id and reservation.is_open
         ]
 
-    def can_start(self, point: Point, now_ms: int) -> bool:
-        """Whether the driver has a reservation at a point that can start now."""
+    def startable(self, point: Point, now_ms: int) -> Reservation | None:
+        """Return the driver's reservation at a point that can start now, if there is one."""
         early_ms = 1000 * point.terms.get("early_start_s", 0)
-        return any(start_ms - early_ms <= now_ms < end_ms for start_ms, end_ms in self.my_windows(point.id))
+        held = (item for item in self.reservations.values() if item.point_id == point.id and item.is_open)
+        due = (item for item in held if item.start_ms - early_ms <= now_ms < item.end_ms)
+        return min(due, key=lambda item: item.start_ms, default=None)
 
     def session_of(self, reservation_id: str) -> Session | None:
         """Return the charging session of a reservation."""

@@ -103,6 +103,7 @@ class StationActions(Actions):
                 connectors=chosen,
                 password=password,
                 certificate_name=None if name == name_before else name,
+                seen=station,
             )
             return password or ""
 
@@ -118,7 +119,7 @@ class StationActions(Actions):
 
     async def _reject(self, station: Station) -> None:
         if await self.is_confirmed(self._localizer("ask.reject", station=plain(station.id))):
-            await self.call(self._stations.change(station.id, station.node, registration="REJECTED"))
+            await self.call(self._stations.change(station.id, station.node, registration="REJECTED", seen=station))
             await self.read()
 
     async def _delete(self, station: Station) -> None:

@@ -66,16 +66,12 @@ class WaitingActions(Actions):
             return
         for error in found.errors:
             self._app.show_error(error)
-        if not found.items:
+        if not (found.items or found.errors):
             self._app.show_message(localizer("days_off.none"))
-        elif await self.is_confirmed(localizer("days_off.ask", n=len(found.items))):
-            lines = []
-            for booking in found.items:
-                outcome = await self.call(self._api.cancel(booking))
-                if outcome is None:
-                    break
-                lines.append(outcome_text(outcome, localizer, now_ms()))
-            self._report(lines)
+        elif found.items and await self.is_confirmed(localizer("days_off.ask", n=len(found.items))):
+            outcomes = await self.call(self._api.cancel(found.items, self._state.driver_id))
+            if outcomes is not None:
+                self._report([outcome_text(outcome, localizer, now_ms()) for outcome in outcomes])
 
     async def _ask[T](
         self, title: str, fields: Sequence[Field], values: Values, send: Callable[[str], Awaitable[T]]

@@ -310,7 +310,11 @@ def _length_ms(operation: Operation) -> int | None:
 
 
 def _record_changed(state: PointState, operation: Operation) -> Objection:
-    held = _named_reservation(state, operation)
+    if operation.subject is None:  # a start without a reservation, which the driver's own reservation would replace
+        drivers = (state.reservations[window.reservation_id].driver_id for window in state.in_force)
+        return None if operation.asked["driver_id"] in drivers else "the driver had no reservation at the point"
+    session = state.sessions.get(operation.subject)
+    held = state.reservations.get(operation.subject if session is None else session.reservation_id)
     if held is None:
         return f"{operation.subject} did not exist"
     is_founded = operation.asked.get("if_version", held.seq) != held.seq

@@ -388,11 +388,16 @@ class RequestClient:
 
     def _track_unknown(self, caller: Identity, f: str, request: Request, value: Json, outcome: RequestOutcome) -> None:
         """Keep requests of unknown outcome until a repetition is decided."""
-        assert request.key is not None
-        if outcome.kind == "info":
-            self.unknown[request.key] = UnknownOutcome(caller.vehicle, caller.class_name, f, request, value)
+        key = request.key
+        assert key is not None
+        if request.is_given_up:
+            if outcome.error == "precondition-invalid":  # a node of 0.16.0 settles nothing
+                return
+            request = replaced(request, is_given_up=False, age_s=None)
+        if outcome.kind == "info" and outcome.may_be_retried:
+            self.unknown[key] = UnknownOutcome(caller.vehicle, caller.class_name, f, request, value)
         elif not outcome.may_be_retried:
-            self.unknown.pop(request.key, None)
+            self.unknown.pop(key, None)
             if self.on_decided is not None:
                 self.on_decided(f, request, value)
 
@@ -412,6 +417,8 @@ def _invoke_members(request: Request, value: Json, seen: ObservedVersion | None)
         members["trip"] = action.trip_id
     if request.key is not None:
         members["key"] = request.key
+    if request.is_given_up:
+        members["given_up"] = True
     if seen is not None:
         members["seen"] = seen
     return members

@@ -8,7 +8,7 @@ from nodes.domain.frozen import statically_frozen
 from nodes.responses.response import PointVersion, Response
 from sim.records.history import Json
 
-_UNKNOWN_OUTCOMES = frozenset({"owner-timeout", "deadline-exceeded", "store-failed", "internal-error"})
+_UNKNOWN_OUTCOMES = frozenset({"owner-timeout", "deadline-exceeded", "store-failed", "internal-error", "outcome-lost"})
 """Problem types after which the request may still have taken effect."""
 _NOT_EXECUTED = frozenset(
     {"point-busy", "node-busy", "draining", "owner-unreachable", "forked", "deadline-passed", "unknown-node"}
@@ -46,7 +46,8 @@ class RequestOutcome:
     @property
     def needs_another_node(self) -> bool:
         """Whether the node that was asked cannot help now."""
-        return self.kind == "info" or self.error in ("unreachable", "draining")
+        is_open = self.kind == "info" and self.error != "outcome-lost"  # no node will ever tell that outcome
+        return is_open or self.error in ("unreachable", "draining")
 
 
 def read_response(response: Response) -> RequestOutcome:

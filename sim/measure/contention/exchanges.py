@@ -136,7 +136,8 @@ class Exchange:
     @property
     def outcome(self) -> str:
         """The request's outcome: ``accepted``, ``refused``, ``unavailable`` or ``unknown``."""
-        return outcome_of(self.completion.get("type", "info"), self.completion.get("status")).word
+        completion = self.completion
+        return outcome_of(completion.get("type", "info"), completion.get("status"), completion.get("error")).word
 
     @property
     def version(self) -> tuple[int, ...]:

@@ -369,7 +369,7 @@ def _request(invoked: Json, ended: Json) -> Row:
         invoked.get("class"),
         invoked.get("node"),
         invoked.get("point"),
-        outcome_of(ended["type"], ended.get("status")).word,
+        outcome_of(ended["type"], ended.get("status"), ended.get("error")).word,
         ended.get("error"),
         ended.get("status"),
         None if taken_ns is None else round(taken_ns / 1e6, 3),

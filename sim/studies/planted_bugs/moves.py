@@ -51,7 +51,9 @@ def move_without_end_grows(
 
 
 @planted_bug("nodes.actors.point_actor:PointActor._version_refusal", "P5", budget_seeds=20)
-def late_change_obeyed(original: Callable[..., Response | None], actor: PointActor, envelope: Envelope) -> None:
+def late_change_obeyed(
+    original: Callable[..., Response | None], actor: PointActor, envelope: Envelope, now_ms: int
+) -> None:
     """A point ignores ``if_version``, so a delayed request overwrites a later one. Reported as ``version-ignored``."""
 
 

@@ -21,6 +21,7 @@ _STAFF = TINY | {
     "fleet": {"vehicles": 8, "classes": [{"group": "staff", "walk_up_share": 1, "stay_s": 120}]},
 }
 _REPEATING = TINY | {"faults": [{"kind": "loss", "share": 0.3, "at_s": 0, "for_s": 600}], "client": {"timeout_ms": 500}}
+_GIVING_UP = _REPEATING | {"virtual": TINY["virtual"] | {"exploration": True, "late_repeats_per_hour": 3_600}}
 _ABSENT = TINY | {
     "network": TINY["network"] | {"terms": {"min_window_s": 30, "no_show_s": 30}},
     "fleet": {"vehicles": 6, "classes": [{"lead_s": 60, "stay_s": 200, "walk_up_share": 0, "no_show_share": 1}]},
@@ -48,6 +49,8 @@ RUNS = {
     "first-change-of-a-row-wins": lambda: _shortened("core_exploration"),
     "move-without-end-grows": lambda: _MOVING,
     "late-change-obeyed": lambda: _MOVING | {"virtual": TINY["virtual"] | {"exploration": True}},
+    "abandoned-acts-later": lambda: _GIVING_UP,
+    "settled-without-looking": lambda: _GIVING_UP,
     "newest-served-first": lambda: _shortened("waiting_exploration", "time.duration_s=3600"),
 }
 
