@@ -115,7 +115,7 @@ def test_a_damaged_database_is_kept_whole_beside_the_copy(tmp_path: Path, copy: 
     assert kept.read_bytes() == b"damaged " * 2_000
     assert kept.with_name(f"{kept.name}-wal").read_bytes() == b"its log"
     assert sorted(path.name for path in data.iterdir()) == sorted(
-        ["server1.db", "server1.lock", kept.name, f"{kept.name}-wal"]
+        ["server1.db", "server1.lock", "server1.witness", kept.name, f"{kept.name}-wal"]
     )
     assert place(data)[1] == 1 + RESERVATIONS
 
