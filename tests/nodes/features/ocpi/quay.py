@@ -76,12 +76,15 @@ class Quay(VirtualSite):
         pass
 
     async def restore(self):
+        """Go back to a snapshot of the whole machine, which the node can't notice."""
         await self.node.stop()
         self._disk.lose("changes")
+        self._disk.witness.position = self._witnessed
         await self.start()
 
     def back_up(self):
         self._disk.back_up()
+        self._witnessed = self._disk.witness.position
 
     async def http(self, method, target, body=None, headers=None):
         """Call the node's application, and give what follows from that a moment."""
