@@ -21,5 +21,7 @@ def given_up_headers(if_match: str | None, age_s: int | None) -> dict[str, str]:
 
 def ignored_versions(headers: Mapping[str, str]) -> str | None:
     """Return the parameters with versions that a response names as ignored, or None."""
-    names = headers.get(_IGNORED_HEADER)
-    return names and (", ".join(name for name in _VERSION_PARAMETERS if name in names) or None)
+    if (value := headers.get(_IGNORED_HEADER)) is None:
+        return None
+    names = (item.partition(";")[0].strip() for item in value.split(","))
+    return ", ".join(name for name in names if name in _VERSION_PARAMETERS) or None

@@ -164,6 +164,15 @@ def test_a_trip_over_two_nodes_is_reserved_and_cancelled(client: CommandRunner) 
     assert client.lines("reservations") == []
 
 
+def test_cancelling_a_trip_names_the_stop_that_stays(client: CommandRunner) -> None:
+    trip = client.one("trip", "server1.b@+1m/30m", "server2.b@+6d/45m")
+    session = client.one("start", trip["stops"][0]["id"])
+    printed = client.run("cancel", trip["id"], code=4).stdout
+    client.run("stop", session["id"])
+    assert printed.startswith("not all stops are cancelled")
+    assert [stop["id"] in printed for stop in trip["stops"]] == [True, False]
+
+
 def test_a_trip_with_an_unavailable_stop_reserves_nothing(client: CommandRunner) -> None:
     """The error names the stop."""
     client.one("reserve", "server2.c", "--from", "+6d", "--for", "1h")
