@@ -135,7 +135,8 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
         return body
 
     @model_validator(mode="after")
-    def _describes_a_point(self) -> PointBody:
+    def _check_rules_of_points(self) -> PointBody:
+        """Build the point's description, whose ``ValueError`` for contradictory members becomes a validation error."""
         self.spec()
         return self
 

@@ -118,7 +118,8 @@ def _gossip_field(member: Member) -> tuple[Any, Any]:
     elif kind is str:
         limits = {"pattern": member.value.pattern} if member.value.pattern else {"max_length": NAME_CHARS_MAX}
         kind = Annotated[str, Field(**limits)]
-    return or_none(member, kind), None if member.default is None else ...
+    default = None if member.default is None else ...  # for pydantic, the ellipsis makes a member required
+    return or_none(member, kind), default
 
 
 # mypy takes the model for a subclass of PointSpec (``TypedAs``): a frozen dataclass, whose members have other types.

@@ -163,16 +163,25 @@ class ReplicationEndpoint:
             if (changed := self._node_actor.point(point_id)) is not None:
                 self._hash.set(point_id, (changed.epoch, changed.seq))
 
-    def _position(self, held: PointsHash | None = None) -> Json:
-        """Return this node's position: epoch, connection to the broker, journal, and the hash of all points or ``held``."""
+    def _update_hash(self) -> None:
+        """Bring the hash of all points' versions up to the journal's head."""
         node_actor = self._node_actor
-        journal = self._node_actor.journal
-        # Bring the hash up to the journal's head: by the changed points if these are all known, or else by all points.
-        changed = map(node_actor.point, [*self._changed, *(event.point_id for event in journal.pending_events())])
-        for point in filter(None, changed) if self._hashed_ver >= journal.durable_ver else node_actor.points():
+        journal = node_actor.journal
+        are_changes_known = self._hashed_ver >= journal.durable_ver
+        if are_changes_known:
+            changed_ids = [*self._changed, *(event.point_id for event in journal.pending_events())]
+            points = list(filter(None, map(node_actor.point, changed_ids)))
+        else:
+            points = node_actor.points()
+        for point in points:
             self._hash.set(point.id, (point.epoch, point.seq))
         self._hashed_ver = journal.ver
         self._changed.clear()
+
+    def _position(self, held: PointsHash | None = None) -> Json:
+        """Return this node's position: epoch, connection to the broker, journal, and the hash of all points or ``held``."""
+        node_actor = self._node_actor
+        self._update_hash()
         return {
             "node": node_actor.config.node_id,
             "epoch": node_actor.epoch,

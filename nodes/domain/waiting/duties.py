@@ -1,7 +1,6 @@
 """The changes that a point owes to its site and to the waiting line after each of the point's own changes."""
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import cast
 
 from nodes.domain.events import (
     Event,
@@ -61,13 +60,19 @@ class SiteDuties:
         """The reservations that were beyond the site's limits before the point failed. None while the point works."""
 
     def note(self, events: Sequence[Event], ended: Sequence[object], now_ms: int) -> None:
-        """Take note of a change that has been applied. ``ended`` has the records that the change has ended."""
+        """Tell the point's site and the waiting line of a change that has been applied.
+
+        ``ended`` has the records that the change has ended.
+        """
         point = self._point
-        if point.spec.site_id is not None:
-            self._tell_site(events, {record.id: record for record in ended if isinstance(record, Reservation)}, now_ms)
-        elif isinstance(event := events[0], ReservationReleased) and event.to_site_id is not None:
-            self._on_relocating(cast("Reservation", ended[0]), event)
-        if point.spec.site_id is not None or point.context.line.entries:
+        has_site = point.spec.site_id is not None
+        ended_reservations = {record.id: record for record in ended if isinstance(record, Reservation)}
+        if has_site:
+            self._tell_site(events, ended_reservations, now_ms)
+        elif isinstance(first := events[0], ReservationReleased) and first.to_site_id is not None:
+            # Without a site, a driver only gets in line because an operator relocates the reservation.
+            self._on_relocating(ended_reservations[first.reservation_id], first)
+        if has_site or point.context.line.entries:
             self._tell_line(events)
 
     def changes(self, now_ms: int) -> Iterator[Event]:

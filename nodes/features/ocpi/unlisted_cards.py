@@ -62,9 +62,16 @@ class UnlistedCards:
         is_trim_due = self._refusals[party.id] % _REFUSALS_PER_TRIM == 0
         self._refusals[party.id] += 1
         if is_trim_due:
-            keys = _key_of(party, ""), f"{party.id} {_MARK}!"  # the character after the space
-            for surplus in await self._books.read(queries.list_surplus_tokens, keys, UNKNOWN_CARDS_MAX, _SWEPT_AT_ONCE):
-                self._journal.register(replace(surplus, is_deleted=True))
+            await self._delete_surplus(party)
+
+    async def _delete_surplus(self, party: Party) -> None:
+        """Delete some of a party's rows beyond ``UNKNOWN_CARDS_MAX``."""
+        # All keys begin with the same text, which ends with a space. "!" is the character after the space.
+        first_key = _key_of(party, "")
+        beyond_last_key = f"{party.id} {_MARK}!"
+        key_range = first_key, beyond_last_key
+        for row in await self._books.read(queries.list_surplus_tokens, key_range, UNKNOWN_CARDS_MAX, _SWEPT_AT_ONCE):
+            self._journal.register(replace(row, is_deleted=True))
 
     async def note_consent(self, party: Party, uid: str) -> None:
         """End a card's refusal."""

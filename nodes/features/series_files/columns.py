@@ -149,15 +149,19 @@ class Numbers:
     def _likely_mark(self, text: str, is_watts: bool, has_larger_numbers: bool) -> DecimalMark | None:
         """Guess the decimal mark of ``1,883`` or ``1.883`` when no other number shows the mark, and add a note.
 
-        No meter reports thousandths of a watt, and none has three decimals only in its small numbers. Spreadsheets
-        separate by semicolons where the comma is the decimal mark. Returns None if no rule applies.
+        Returns None if no rule applies.
         """
         has_comma = "," in text
-        has_thousands = is_watts or has_larger_numbers
+        # No meter reports thousandths of a watt, and none has three decimals only in its small numbers.
+        is_thousands_separator = is_watts or has_larger_numbers
+        # Spreadsheets separate cells by semicolons where the comma is the decimal mark.
+        is_comma_locale = self._table.separator == ";"
         mark: DecimalMark
-        if self._table.separator == ";" and not (is_watts and has_comma):
-            mark = "," if has_comma or has_thousands else "."
-        elif has_comma and has_thousands:
+        if has_comma and (is_watts or (has_larger_numbers and not is_comma_locale)):
+            mark = "."
+        elif is_comma_locale and (has_comma or is_thousands_separator):
+            mark = ","
+        elif is_comma_locale:
             mark = "."
         else:
             return None

@@ -227,12 +227,19 @@ class _Replay:
                 self._findings.violated("left-waiting", pair.point_id, message, rows=[pair.entry])
 
     def _could_serve(self, pair: Pair, since_ms: int, at_ms: int) -> bool:
-        """Whether the node certainly had the chance to serve an entry that has fitted for a period."""
+        """Whether the node certainly had the chance to serve an entry that has fitted from ``since_ms`` to ``at_ms``.
+
+        A node serves an entry in the transaction that makes the entry fit. Only the entry of a relocation is served in a
+        later transaction, which an outage can delay.
+        """
         is_just_relocated = pair.entry.replaces is not None and since_ms <= pair.entry.created_ms
-        if not is_just_relocated or self._has_served(since_ms, since_ms + self._allowed_ms):
+        if not is_just_relocated:
             return True
-        meanwhile_ms = range(since_ms + self._allowed_ms, at_ms - self._allowed_ms)
-        return any(event.at_ms in meanwhile_ms for event in self._database.own_events())
+        due_ms = since_ms + self._allowed_ms
+        if self._has_served(since_ms, due_ms):
+            return True
+        # Any event of the node shows that the node was running.
+        return any(due_ms <= event.at_ms < at_ms - self._allowed_ms for event in self._database.own_events())
 
     def _fitted_by_time(self, pair: Pair, at_ms: int) -> int | None:
         """Return a time just beyond the allowed wait, if the entry has fitted since then while the node served; else

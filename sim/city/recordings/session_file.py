@@ -264,13 +264,12 @@ class _RowReader:
         return value * 1000 if unit == "kWh" else value, unit
 
     def _likely_mark(self, row: Row, digits: str, unit: str) -> DecimalMark | None:
-        """Return the decimal mark of ``8,500`` where no other number shows it: no session has 8500 kWh, and no meter tells
-        thousandths of a Wh.
-        """
+        """Guess the decimal mark of an energy such as ``8,500`` when no other number shows the mark; None: no guess."""
         if not _WITH_THREE_DIGITS.fullmatch(digits):
             return None
-        if unit == "kWh":
+        if unit == "kWh":  # no session has 8500 kWh, though a meter's reading may
             return "," if "," in digits and not self._are_readings else None
+        # No meter tells thousandths of a Wh, so the sign separates thousands, and the other sign is the decimal mark.
         self._notes.add(_THOUSANDS, self._cells.table.place(row.line))
         return "." if "," in digits else ","
 

@@ -54,19 +54,23 @@ def _per_day(energy_wh: int) -> str:
     return f"{whole(max(0, energy_wh) / 1000)} kWh"
 
 
-def _outcome(who: str, margin: float, investment: float | None, interest: float | None, currency: str) -> str:
-    has = f"{who} has a margin of {amount(margin, currency)} a year"
+def _payback_sentence(who: str, margin: float, investment: float | None, interest: float | None, currency: str) -> str:
+    """Return a sentence with the yearly margin of ``who``, and the time in which the margin pays back the investment."""
+    beginning = f"{who} has a margin of {amount(margin, currency)} a year"
     if investment is None:
-        return f"{has}; no investment is given."
-    what = amount(investment, currency) + " and its interest" * bool(interest)
-    if (needed := years_to_pay_back(investment, margin, interest or 0)) == inf:
-        return f"{has}, and never pays back {what}."
-    return f"{has}, and pays back {what} in {years(needed)}."
+        return f"{beginning}; no investment is given."
+    debt = amount(investment, currency)
+    if interest:
+        debt += " and its interest"
+    needed_years = years_to_pay_back(investment, margin, interest or 0)
+    if needed_years == inf:
+        return f"{beginning}, and never pays back {debt}."
+    return f"{beginning}, and pays back {debt} in {years(needed_years)}."
 
 
 def sentences(site: SiteEconomics) -> str:
     """Return sentences on whether a site pays off, and how much energy the site must sell to cover its costs."""
-    outcome = _outcome(
+    outcome = _payback_sentence(
         site.site, site.margin_per_year_minor, site.investment_minor, site.interest_per_year_minor, site.currency
     )
     sells = f"It sells {_per_day(site.energy_per_day_wh)} a day"
@@ -88,7 +92,7 @@ def _together(report: Report) -> str:
     investment = total_of("investment_minor", sites)
     more = f" The first {_SITES_MAX} follow; the table economics has all." * (len(sites) > _SITES_MAX)
     return (
-        _outcome(
+        _payback_sentence(
             f"The group of {len(sites):,} sites",
             margin,
             investment,

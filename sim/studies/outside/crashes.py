@@ -32,15 +32,24 @@ _EARLIER_POINTS_MAX = 8
 async def play_crash(
     victim: Process | ContainerServer, racer: Racer, trips: TripRacer, bench: Bench, kills_left: int
 ) -> Race | None:
-    """Play one kill with a share of the free points, and the run's earlier bookings. Return None if there are neither."""
+    """Kill a server while drivers book, restart it, and return the race with what has survived.
+
+    Returns None if the server has neither free points nor earlier bookings.
+    """
+    # 1. Plan the bookings. If lists don't show what is booked, a spare point must show that the server still books.
     lists_tell = bench.servers.lists_tell
     spare = [] if lists_tell else (await _free_points(victim.url, 1, bench))[:1]
     calls = await _planned(victim.url, trips, bench, spare, kills_left)
+
+    # 2. Check the earlier bookings before the kill, so that the kill isn't blamed for a booking that is already lost.
     before = Race(Kind.PROBE, victim.url)
-    earlier = await check_holding(before, _earlier_points(victim.url, bench), bench, within_s=0)
-    earlier = [point for point in earlier if all(seen.is_right for seen in before.in_the_end if seen.point is point)]
+    checked = await check_holding(before, _earlier_points(victim.url, bench), bench, within_s=0)
+    wrong_points = [reading.point for reading in before.in_the_end if not reading.is_right]
+    earlier = [point for point in checked if point not in wrong_points]
     if not calls and not earlier:
         return None
+
+    # 3. Book, kill the server meanwhile, and restart it.
     race = racer.begin(Kind.CRASH, victim.url, [point for call in calls for point in call.points])
     race.held_before = [call for point in earlier for call in point.holders()]
     await bench.servers.sign_in(len(calls))
@@ -53,6 +62,8 @@ async def play_crash(
         return race
     bench.servers.on_restart(victim.url)
     bench.supply.on_restart(victim.url)
+
+    # 4. Find out which bookings have survived: from the lists, or else by booking the same points again.
     points = list(dict.fromkeys([*(point for call in race.attempts for point in call.points), *earlier]))
     if lists_tell:
         await check_holding(race, points, bench, bench.servers.settings.sync_s)
