@@ -250,7 +250,7 @@ AS_SCHEMA_15 = """
     alter table station drop clock_shift_ms;
     alter table station drop suspected_lag_ms;
     alter table station drop without_credentials;
-    alter table trip drop by_operator;
+    alter table trip drop by_operator, drop seen_versions;
     drop table contact, sent_mail, waiting_entry, ocpi_party, ocpi_token, ocpi_pass, ocpi_session, ocpi_location;
     alter table company drop party;
     alter table partner drop is_outside;
@@ -267,7 +267,7 @@ AS_SCHEMA_12 = f"""{AS_SCHEMA_15}
     alter table bill drop company_address, drop tax_number;
     update node set schema_version = 12;"""
 AS_SCHEMA_11 = f"""{AS_SCHEMA_12}
-    alter table session drop lag_ms, drop is_lag_steady;
+    alter table session drop lag_ms, drop is_lag_steady, drop is_untimed;
     alter table allotment drop traits;
     alter table station drop shown_after;
     update node set schema_version = 11;"""

@@ -30,8 +30,9 @@ async def test_a_database_its_log_its_backup_and_the_restored_copy_are_private(t
         await client.create()
         back_up(tmp_path / "server1.db", tmp_path / "copy.db")
         assert modes(tmp_path, "*.db*") == dict.fromkeys(
-            ("server1.db", "server1.db-wal", "server1.db-shm", "server1.witness", "copy.db"), 0o600
+            ("server1.db", "server1.db-wal", "server1.db-shm", "copy.db"), 0o600
         )
+    assert modes(tmp_path, "*.witness") == {"server1.witness": 0o600}
     with (tmp_path / "copy.db").open("rb") as copy:
         restore(copy, tmp_path / "drill/server1.db", datetime.now(UTC))
     assert modes(tmp_path / "drill", "*.db*") == {"server1.db": 0o600}
