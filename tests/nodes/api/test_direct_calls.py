@@ -26,6 +26,12 @@ SESSION = "server1.a.s1-3"
 JSON = {"Content-Type": "application/json"}
 
 
+@pytest.fixture(autouse=True)
+def _same_ids(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let every node draw the number 1 for its ids, so that the responses of two nodes can be compared."""
+    monkeypatch.setattr("nodes.store.database.ID_EPOCHS", [1])
+
+
 class Counted(DirectCalls):
     """Counts the requests that it answers itself."""
 
