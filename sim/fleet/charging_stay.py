@@ -212,7 +212,7 @@ class Stay:
         )
         # 3. Stop the session, and log the power that has flowed.
         # The start's version is the reservation's, too, unless the driver or the node has extended the reservation.
-        is_as_started = client.has_nodes and self._started == (session["id"], round(end_civil_s * _MS))
+        is_as_started = "witness" in session and self._started == (session["id"], round(end_civil_s * _MS))
         version = session["witness"][1] if is_as_started else None
         stop = Stop(session["id"], energy_wh, driver.id)
         outcome = yield from driver.press(

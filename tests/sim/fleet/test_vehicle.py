@@ -93,7 +93,7 @@ def test_retries_are_bounded_with_growing_pauses() -> None:
     lines = city.drive(attempts_max=2)
     sent = city.asked(Reserve)
     tries = SPEC.client.retries_max + 1
-    assert len(sent) == 2 * tries
+    assert [request.is_given_up for _, request in sent] == 2 * ([False] * tries + [True])
     assert len({request.key for _, request in sent}) == 2
     times = [line["time_ns"] for line in lines if line["type"] == "invoke" and line["f"] == "reserve"][:tries]
     pauses = [after - before for before, after in pairwise(times)]

@@ -25,6 +25,7 @@ WITHOUT_STEP = {
     "the audit has no model of the response": "ReadSession",
 }
 NOT_VARIED = {
+    "the drivers of explorations name the versions of their stops": "CancelTrip.stop_versions",
     "the dispatcher sets them for operators": "Reserve.by_operator ReserveNow.by_operator Cancel.by_operator "
     "MoveReservation.by_operator Stop.by_operator PlanTrip.by_operator CancelTrip.by_operator",
     "only operators may set it": "Cancel.ignores_deadline",
