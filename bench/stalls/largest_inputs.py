@@ -198,6 +198,10 @@ def _line(client: Client) -> None:
     client.ask("relocateReservation", "POST", f"/v1/reservations/{relocated}/relocate", {"point_id": points[0]})
     week = f"from_ms={start_ms}&until_ms={start_ms + 7 * 24 * _HOUR_MS}"
     client.ask("listSiteReservations", "GET", f"/v1/sites/{YARD}/reservations?{week}")
+    seen = [
+        {"id": day["body"]["id"], "version": day["body"]["version"]} for series in held[2:] for day in series["items"]
+    ]
+    client.ask("cancelSeveral", "POST", "/v1/cancellations", {"items": seen})
     client.ask("deleteSite with a line", "DELETE", f"/v1/sites/{YARD}")
 
 

@@ -9,7 +9,7 @@ from tests.support.waiting import until
 
 ORDER = """
 getReservation moveReservation startReservation getSession stateNeeds followPower meter stop getReadings getSignedValues
-listBills getBill plugIn stop reserveWeekly cancelReservation listReservations listSessions
+listBills getBill plugIn stop reserveWeekly cancelReservation cancelSeveral listReservations listSessions
 getPoint getCalendar getQuote getPointSummary listNodes listTariffs getTariff
 planTrip getTrip listTrips cancelTrip listWaiting getEntry leaveLine exportDriver exportDriverPage
 getRoaming getStatement changeContact getContact whoAmI signIn signOut openInvitation criarPonto listarPontos reservar

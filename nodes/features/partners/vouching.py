@@ -20,13 +20,21 @@ from nodes.features.partners.agreements import Agreements
 from nodes.features.partners.authorizations import Authorizations
 from nodes.features.partners.contracts import Contracts, caller_under
 from nodes.features.partners.messages import Send, mismatch
-from nodes.features.trips.responses import is_busy, is_final, is_unknown
+from nodes.features.trips.responses import is_busy, is_unknown
 from nodes.ports import Clock
 from nodes.requests.actions import BookingKind, CallApi, PlanTrip, ReadBookings, is_trip_action
 from nodes.requests.principal import Caller, Role
 from nodes.requests.request import Request
 from nodes.responses.problem_types import PROBLEM_TYPES
-from nodes.responses.problems import KEY_REUSED, MISDIRECTED, NO_AGREEMENT, UNKNOWN_NODE, error_response, is_problem
+from nodes.responses.problems import (
+    KEY_REUSED,
+    MISDIRECTED,
+    NO_AGREEMENT,
+    UNKNOWN_NODE,
+    error_response,
+    is_final,
+    is_problem,
+)
 from nodes.responses.response import Response
 
 _READS = re.compile(

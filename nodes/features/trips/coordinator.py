@@ -35,7 +35,7 @@ from nodes.domain.trips.trip import (
 )
 from nodes.errors import DeadlineExceeded, Draining, NodeBusy
 from nodes.features.trips.preparation import Candidates, Failure, Locate, Preparation
-from nodes.features.trips.responses import aborted_response, is_final, refused_response, slug_of, trip_response
+from nodes.features.trips.responses import aborted_response, refused_response, slug_of, trip_response
 from nodes.features.trips.timing import Part, TripTiming
 from nodes.features.trips.trip_store import ActiveTrip, Outcome, TripStore
 from nodes.ports import Clock, Store
@@ -48,6 +48,7 @@ from nodes.responses.problems import (
     TRIP_OVER,
     TRIP_PENDING,
     UNKNOWN_TRIP,
+    is_final,
     is_problem,
     is_refusal,
     problem,

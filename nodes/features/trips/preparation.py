@@ -12,13 +12,13 @@ from nodes.domain.trips.trip import HeldStop, Trip, WantedStop
 from nodes.errors import DeadlineExceeded, TokenForOtherNodes
 from nodes.features.cells.search import NetworkSearch
 from nodes.features.trips.replies import checked_preparation
-from nodes.features.trips.responses import held_from, is_busy, is_final, is_unknown
+from nodes.features.trips.responses import held_from, is_busy, is_unknown
 from nodes.features.trips.timing import TripTiming
 from nodes.ports import Clock
 from nodes.requests.actions import PlanTrip, StopWish
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, Request
-from nodes.responses.problems import AREA_MISSING, NO_POINT_FITS, error_response, problem
+from nodes.responses.problems import AREA_MISSING, NO_POINT_FITS, error_response, is_final, problem
 from nodes.responses.response import Response
 from nodes.util.tasks import end
 

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from nodes.domain.trips.trip import HELD_MEMBERS, CancelOutcome, HeldStop, Trip
-from nodes.responses.problems import TRIP_ABORTED, UNKNOWN_NODE, is_problem, problem
+from nodes.responses.problems import TRIP_ABORTED, is_final, problem
 from nodes.responses.record_json import json_bytes, trip_json
 from nodes.responses.response import Response
 
@@ -50,13 +50,6 @@ def held_from(response: Response) -> HeldStop:
 def is_unknown(response: Response) -> bool:
     """Whether the response leaves open if the request took effect."""
     return response.status >= 500 and response.json().get("outcome") == "unknown"
-
-
-def is_final(response: Response) -> bool:
-    """Whether the owner has decided, so that a retry would get the same response."""
-    if response.status >= 500 or response.status in (421, 429):
-        return False
-    return not is_problem(response, UNKNOWN_NODE)
 
 
 def is_busy(response: Response) -> bool:

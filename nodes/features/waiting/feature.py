@@ -60,8 +60,8 @@ class WaitingFeature(Entries, Feature):
 
     def routers(self, handler: RequestHandler) -> Iterable[APIRouter]:
         """Return the routes for the waiting list, and for reservations on several days or at several points."""
-        from nodes.features.waiting.cancellations import cancellations_router
-        from nodes.features.waiting.routes import reservations_router, waiting_router
+        from nodes.features.waiting.routes.cancellations import cancellations_router
+        from nodes.features.waiting.routes.lines import reservations_router, waiting_router
 
         return [reservations_router(handler, self._sites), cancellations_router(handler), waiting_router(handler, self)]
 

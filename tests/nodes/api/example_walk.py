@@ -7,7 +7,7 @@ from tests.support.waiting import until
 
 ORDER = """
 createPoint criarPonto listPoints getPointSummary getPoint changePoint getCalendar listarPontos reservar
-reserve getReservation moveReservation relocateReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation
+reserve getReservation moveReservation relocateReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation cancelSeveral
 getReadings getSignedValues listBills listCharges getBill correctBill listTotals getFigures
 listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip prepareStop getStop commitStop abortStop
 listNodes ping removeNode getAttested searchHeldPoints getJournal getSnapshot

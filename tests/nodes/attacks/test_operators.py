@@ -11,7 +11,7 @@ from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.requests.principal import SIGNED_IN, Role
 from sim.worlds.process import free_port
 from tests.nodes.attacks.network import NodesWithKeys, network
-from tests.nodes.running import MINUTE, POINT
+from tests.nodes.running import MINUTE, POINT, Reply
 from tests.support.manual import DOCUMENT
 from tests.support.waiting import until
 
@@ -46,6 +46,7 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "listReservations": ("GET", "/v1/reservations?driver_id=ana&node=server2", None),
     "getReservation": ("GET", f"/v1/reservations/{RESERVATION}", None),
     "cancelReservation": ("DELETE", f"/v1/reservations/{RESERVATION}", None),
+    "cancelSeveral": ("POST", "/v1/cancellations", {"items": [{"id": RESERVATION, "version": 1}]}),
     "moveReservation": ("PATCH", f"/v1/reservations/{RESERVATION}", {"end_ms": 4_000_000_000_000}),
     "relocateReservation": ("POST", f"/v1/reservations/{RESERVATION}/relocate", {"point_id": "server2.b"}),
     "startReservation": ("POST", f"/v1/reservations/{RESERVATION}/start", None),
@@ -172,6 +173,9 @@ async def test_every_operation_at_other_nodes_is_refused(net: NodesWithKeys) -> 
         for name, (method, path, body) in REQUESTS.items():
             if at == "server2" or name not in ABOUT_THE_NODE_ASKED:
                 reply = await company.send(method, path, body, Idempotency_Key=f"{at} {name}")
+                if name == "cancelSeveral":  # each item has a response of its own
+                    (item,) = reply.body["items"]
+                    reply = Reply(item["status"], reply.headers, item["body"])
                 assert (reply.status, reply.problem) == (403, "token-for-other-nodes"), (at, name, reply.body)
                 assert (reply.body["nodes"], reply.body["node"]) == (["server1"], "server2")
 

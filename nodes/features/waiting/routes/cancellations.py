@@ -18,10 +18,9 @@ from nodes.api.request_handler import RequestHandler, header_problem, ok, read_h
 from nodes.domain.commands import Cancel
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import is_entry_id, owner_of, point_of
-from nodes.features.trips.responses import is_final
 from nodes.features.waiting.schemas import CancellationsAnswer, CancellationsBody, SeenBooking
 from nodes.requests.actions import LeaveLine
-from nodes.responses.problems import DEADLINE_NOT_STARTED, problem
+from nodes.responses.problems import DEADLINE_NOT_STARTED, is_final, problem
 from nodes.responses.response import Response
 
 _AT_ONCE = 20

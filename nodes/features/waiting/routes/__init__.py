@@ -1,0 +1,1 @@
+"""The routes of waiting lines, and of requests about several points or bookings."""
