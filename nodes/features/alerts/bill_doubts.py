@@ -6,9 +6,10 @@ from functools import partial
 from nodes.core.core import Core
 from nodes.domain.alerts import AlertDetails, AlertKind
 from nodes.domain.billing.bill import Bill
-from nodes.domain.billing.clock_steps import doubts_of, steps_between
+from nodes.domain.billing.step_doubts import doubts_of
 from nodes.domain.billing.time_doubt import TimeDoubt, could_differ
 from nodes.domain.billing.usage import billed_parking_ms
+from nodes.domain.clock_steps import steps_between
 from nodes.domain.session import Session
 from nodes.domain.tariffs.pricing import Tariff
 from nodes.features.alerts.monitor import UNMETERED, AlertMonitor

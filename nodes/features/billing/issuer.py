@@ -15,8 +15,8 @@ from nodes.actors.node_actor import NodeActor
 from nodes.actors.point_actor import OverChange
 from nodes.domain.billing import rules
 from nodes.domain.billing.bill import Bill, BillCause, BillQuery, CorrectedClock, Corrections, DueBill, bill_id
-from nodes.domain.billing.clock_steps import steps_between
 from nodes.domain.billing.usage import may_stay_parked
+from nodes.domain.clock_steps import steps_between
 from nodes.domain.commands import ReportChargeState, ReportTransaction
 from nodes.domain.ids import point_of
 from nodes.domain.point import Point

@@ -22,8 +22,8 @@ from sqlmodel import col, func, tuple_
 from nodes.domain.alerts import AlertKind
 from nodes.domain.billing.bill import Bill, BillKind, BillQuery, BillTotals, DueBill
 from nodes.domain.billing.charges import RUNNING_MS, Charge, ChargeQuery, ChargeStatus, ChargeTotals, charge_of
-from nodes.domain.billing.clock_steps import ClockStep
 from nodes.domain.billing.figures import Figures, Revenue
+from nodes.domain.clock_steps import ClockStep
 from nodes.domain.session import ENDED_BY_NODE, SessionStatus
 from nodes.ports import Start
 from nodes.store.models import (

@@ -69,7 +69,7 @@ class PowerControl:
         sites.watch(self._on_site)
         node_actor.clock.steps.on_step.add(self._on_clock_step)
 
-    def _on_clock_step(self, *_: int) -> None:
+    def _on_clock_step(self, _step: object) -> None:
         """Discard the windows of readings that span a step of the node's clock, in which a car would seem to exceed its limit."""
         for controller in self.controllers.values():
             for slot in controller.slots.values():

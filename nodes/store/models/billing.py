@@ -4,7 +4,7 @@ from sqlalchemy import Index, column
 from sqlmodel import Field
 
 from nodes.domain.billing.bill import Bill, DueBill
-from nodes.domain.billing.clock_steps import ClockStep
+from nodes.domain.clock_steps import ClockStep
 from nodes.store import prepared
 from nodes.store.models.base import IN_ORDER_OF_IDS, JSON_TEXT, Row, counter_key
 from nodes.store.prepared import WriteRule, Writes

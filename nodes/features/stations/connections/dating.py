@@ -10,8 +10,8 @@ arrives late, whose arrival would lengthen the charge.
 
 from dataclasses import replace
 
-from nodes.domain.billing.clock_steps import standing_steps
 from nodes.domain.billing.time_doubt import TimeDoubt
+from nodes.domain.clock_steps import standing_steps
 from nodes.domain.json_object import Json
 from nodes.domain.stations.starts import JITTER_MS, RIGHT_MS, Lags, StartKind, is_on_time, kind_of_start
 from nodes.domain.timekeeping import STEADY_MS

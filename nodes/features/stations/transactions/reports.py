@@ -11,7 +11,7 @@ from functools import partial
 from itertools import pairwise
 
 from nodes.actors.node_actor import NodeActor
-from nodes.domain.billing.clock_steps import misdatings_at
+from nodes.domain.billing.step_doubts import misdatings_at
 from nodes.domain.billing.time_doubt import TimeDoubt
 from nodes.domain.commands import BeginTransaction, ReportTransaction
 from nodes.domain.decide import point_time_ms

@@ -10,7 +10,7 @@ from random import Random
 import pytest
 
 from nodes.domain.billing.bill import BillQuery
-from nodes.domain.billing.clock_steps import ClockStep, undone_by
+from nodes.domain.clock_steps import ClockStep, undone_by
 from nodes.domain.commands import ChangePoint, Meter, PlugIn, Reserve, StartReservation, Stop
 from nodes.domain.tariffs.pricing import read_tariff
 from nodes.features.stations.ocpp.schemas import Version

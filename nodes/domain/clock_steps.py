@@ -1,18 +1,17 @@
-"""Decides which bills a step of the node's own clock may have changed (docs/explanation/clocks.md).
+"""The steps of a node's own clock, and which step undoes which (docs/explanation/clocks.md).
 
 A node notices each step of its clock by its monotonic clock, but doesn't know on which side of the step the clock was
-right. So a bill is priced for both sides. Only a second step that undoes the first shows that the time in between was wrong.
+right. Only a second step that undoes the first shows that the time in between was wrong.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from math import isclose
 from typing import Annotated
 
-from nodes.domain.billing.time_doubt import MOVE_MS_MAX, TimeDoubt
 from nodes.domain.fields import IN_MEMORY, Millis
-from nodes.domain.session import OF_BAY, Session
 from nodes.domain.stations.starts import JITTER_MS, RIGHT_MS
+from nodes.domain.timekeeping import LEAP_MIN_MS
 
 _DRIFT_SHARE = 0.02
 """Share by which a correction may differ from the step that it undoes, because the clock drifts in between."""
@@ -35,9 +34,24 @@ class ClockStep:
     is_deleted: Annotated[bool, IN_MEMORY] = False
 
     @property
+    def from_ms(self) -> int:
+        """The time that the clock showed before the step."""
+        return self.first_ms - min(0, self.by_ms)
+
+    @property
+    def to_ms(self) -> int:
+        """The time that the clock showed after the step."""
+        return self.from_ms + self.by_ms
+
+    @property
     def changes_amounts(self) -> bool:
         """Whether the step exceeds the minute within which the times of a bill are exact."""
         return abs(self.by_ms) >= RIGHT_MS
+
+    @property
+    def is_set_back(self) -> bool:
+        """Whether the clock has leapt back to before the last trusted time, so that the clock may be slow now."""
+        return self.last_ms - self.first_ms >= LEAP_MIN_MS
 
 
 def standing_steps(steps: Sequence[ClockStep]) -> list[ClockStep]:
@@ -56,26 +70,3 @@ def undone_by(steps: Sequence[ClockStep], by_ms: int) -> ClockStep | None:
 def steps_between(steps: Sequence[ClockStep], from_ms: int, until_ms: int) -> list[ClockStep]:
     """Return the steps that may have changed the length of a period, or its prices."""
     return [step for step in steps if step.changes_amounts and step.first_ms <= until_ms and from_ms <= step.last_ms]
-
-
-def doubts_of(steps: Sequence[ClockStep], session: Session) -> Iterator[TimeDoubt]:
-    """Yield the errors that steps may have given the times of an ended session."""
-    until_ms = max(session.ended_ms or 0, session.metered_ms or 0, session.last_of(OF_BAY)[0])
-    for step in steps_between(steps, session.started_ms, until_ms):
-        # A session records a step forward as skipped time, which has a rule of its own.
-        is_of_duration = step.by_ms < 0 or step.wrong_since_ms is not None
-        yield TimeDoubt(step.by_ms, is_of_duration)
-        yield TimeDoubt(-step.by_ms)
-
-
-def misdatings_at(steps: Sequence[ClockStep], at_ms: int) -> Iterator[int]:
-    """Yield the errors that the node may have given its changes of tariffs, groups and cards around a time."""
-    for step in steps:
-        from_ms = step.first_ms
-        until_ms = step.last_ms
-        if step.wrong_since_ms is not None:  # the clock was wrong until the time that this step has set
-            from_ms = step.wrong_since_ms
-            until_ms += max(0, step.by_ms)
-        if from_ms <= at_ms <= until_ms:
-            error_ms = min(abs(step.by_ms), MOVE_MS_MAX)
-            yield from (error_ms, -error_ms)

@@ -4,8 +4,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from nodes.domain.billing.clock_steps import ClockStep, doubts_of
+from nodes.domain.billing.step_doubts import doubts_of
 from nodes.domain.billing.time_doubt import TimeDoubt
+from nodes.domain.clock_steps import ClockStep
 
 SESSION = SimpleNamespace(started_ms=0, ended_ms=900_000, metered_ms=None, last_of=lambda _track: (0, ""))
 
