@@ -8,6 +8,7 @@ The exceptions are those of ``docs/explanation/clocks.md``: a held booking gives
 that stays wrong from a start on is believed after ten minutes.
 """
 
+from sim.audit.fault_kinds import NOTICED_NS
 from sim.audit.leaps import beginning, is_dated_by_node, same_transaction
 from sim.audit.point_model import PointLog
 from sim.audit.reading.audit_input import AuditInput
@@ -23,8 +24,6 @@ _UNSURE_NS = 2e9
 """Smallest step of its clock that a node notices."""
 _RECOVERY_NS = 30e9
 """Longest time after a fault's end in which a real process on a busy machine may still be unable to serve."""
-_NOTICED_NS = {"pause": 31e9, "store_lock": 90e9}
-"""Time after which a node must have noticed a fault. An idle node meets a lock only when it stores its time."""
 
 
 def check_leaps(audit_input: AuditInput, findings: Findings) -> None:
@@ -128,7 +127,7 @@ def _follows_outage(audit_input: AuditInput, event: Event, start_ms: int) -> boo
     leaps = (leap.time_ns for leap in metadata.leaps(event.node) if leap.jump_s > 0)
     start_ns = audit_input.clocks.started_ns(event)
     gaps: list[tuple[float, float]] = [(at_ns, at_ns) for at_ns in (start_ns, *leaps)]
-    for kind, noticed_ns in _NOTICED_NS.items():
+    for kind, noticed_ns in NOTICED_NS.items():
         # A fault from before the start has hit another process, or has delayed the start.
         gaps += ((since + noticed_ns, until) for since, until in metadata.periods(event.node, kind) if since > start_ns)
     return any(max(since, from_ns) <= min(until, until_ns - _UNSURE_NS) for since, until in gaps)

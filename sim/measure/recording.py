@@ -17,7 +17,7 @@ from sim.measure.refusals_by_view import Seen, Views
 from sim.measure.request_table import owner_and_route
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
 from sim.records.history import HistoryError, Json, read_history
-from sim.scenario.faults import STANDBY_KINDS
+from sim.scenario.faults import traits_of
 from sim.scenario.visits import TERMS_BY_ERROR
 
 OnLines = Callable[[int], None]
@@ -221,7 +221,7 @@ class Recorder:
             at_ns = line["time_ns"]
             node = line.get("node")
             recording.faults.add(line["f"], node, at_ns, line["civil_ms"], line["value"])
-            self._has_takeovers |= line["f"] in STANDBY_KINDS
+            self._has_takeovers |= traits_of(line["f"]).needs_standbys
         elif process != "run":
             self._take_request(line)
         elif line["f"] == "fate":

@@ -8,17 +8,11 @@ from statistics import fmean
 from nodes.config import Limits
 from sim.engine.randomness import Randomness
 from sim.scenario.distribution import Distribution
+from sim.scenario.faults import traits_of
 from sim.scenario.limits.terms import OF_REQUESTS, Comparison
 from sim.scenario.schema import Scenario
 from sim.scenario.virtual import Virtual
 
-_HARMLESS_FAULTS = frozenset(
-    {"crash", "restore", "broker_crash", "broker_pause", "clock_jump", "clock_drift", "duplicate"}
-    | {"gossip_loss", "gossip_repeat", "gossip_forge", "disk_full"}
-)
-"""Kinds of fault that make no request slower: requests either fail or are unaffected."""
-_CRASHES = frozenset({"crash", "restore"})
-"""Kinds of fault that slow down trips, because a trip's coordinator waits for the owner of a stop to come back."""
 _STRATEGIES_WITHOUT_WAITS = ("mailbox", "none")
 _WAITING_LIMITS = ("segment_records", "peer_requests_max")
 """Node limits at which requests wait. At the other limits, requests are refused or unaffected."""
@@ -48,8 +42,10 @@ def has_fixed_latency(scenario: Scenario, *, has_cpu: bool | None = None) -> boo
     kinds = scenario.fault_kinds
     kinds |= {"crash"} if virtual.crash_at_commit_share or virtual.archive_fault_share else set()
     plans_trips = any(vehicle_class.trip_share > 0 for vehicle_class in scenario.fleet.classes)
-    harmless = _HARMLESS_FAULTS - _CRASHES if plans_trips else _HARMLESS_FAULTS
-    return kinds <= harmless and scenario.network.strategy in _STRATEGIES_WITHOUT_WAITS and not _slows_requests(virtual)
+    unslowed = ("nothing",) if plans_trips else ("nothing", "trips")
+    are_faults_harmless = all(traits_of(kind).slows in unslowed for kind in kinds)
+    has_waits = scenario.network.strategy not in _STRATEGIES_WITHOUT_WAITS
+    return are_faults_harmless and not has_waits and not _slows_requests(virtual)
 
 
 def assured_rate_per_s(scenario: Scenario) -> float | None:

@@ -28,12 +28,8 @@ from sim.scenario.schema import Scenario
 
 RACE_NEEDS = "simultaneous requests for overlapping, free time"
 _CROWDS = "fleet.crowds"
-_KILLS = ("crash", "takeover", "failover", "restore", "restart")
-"""Kinds of fault that end a node's process."""
 _JUST_BEFORE_S = 1.0
 """Time after an acknowledgement in which a crash may reveal that the node answered before its commit."""
-_HARMLESS_TO_VIEWS = ("disk_slow", "cpu_slow", "clock_jump", "clock_drift")
-"""Kinds of fault that neither lose nor reorder gossip, so that no view needs a repair."""
 _OVERLOAD_ERRORS = ("node-busy", "too-many-requests", "deadline-passed")
 _OF_FEATURES = ("P3", "P11", "P13", "P14", "P15", "P16")
 """The promises about trips, stations, power, companies, waiting lists and OCPI, which have no data without them."""
@@ -136,7 +132,7 @@ def _durability(report: Report, operations: Operations) -> Challenge:
     """Return the challenge of P2: the changes whose responses were compared with the disk, or else the crashes that count."""
     if (changes := report.run.figures.get("acknowledged_change")) is not None:
         return Challenge("acknowledged change", changes, "fleet.vehicles")
-    kills = [fault for fault in report.faults if fault.kind in _KILLS and not fault.is_graceful]
+    kills = [fault for fault in report.faults if fault.traits.ends_process and not fault.is_graceful]
     if not kills:
         return Challenge("crash", _injected_kills(report), "faults")
     count = _injected_kills(report) + sum(_hits_a_change(kill, operations) for kill in kills)
@@ -175,7 +171,7 @@ def _absent_drivers(report: Report, databases: Sequence[NodeDatabase], scenario:
 
 def _disturbances(report: Report) -> Challenge:
     """Return the challenge of faults after which views need a repair."""
-    count = _injected_kills(report) + sum(fault.kind not in _HARMLESS_TO_VIEWS for fault in report.faults)
+    count = _injected_kills(report) + sum(fault.traits.disturbs_views for fault in report.faults)
     return Challenge("fault" if count or not report.faults else "fault that disturbs views", count, "faults")
 
 

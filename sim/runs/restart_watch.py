@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from nodes.domain.ids import owner_of
 from sim.records.history import Json
-from sim.scenario.faults import STANDBY_KINDS
+from sim.scenario.faults import traits_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +41,7 @@ class RestartWatch:
                 self._note_response(invoke, line)
 
     def _note_fault(self, line: Json) -> None:
-        self._has_standbys |= line["f"] in STANDBY_KINDS
+        self._has_standbys |= traits_of(line["f"]).needs_standbys
         if line["f"] == "crash" and line["value"]["state"] == "broken":
             self._planned[line["node"]] = self._planned.get(line["node"], 0) + 1
 

@@ -1,18 +1,17 @@
-"""Faults that a scenario schedules: one model per kind.
+"""Faults that a scenario schedules: one model per kind, with the kind's keys and traits.
 
-``crash``, ``pause``, ``takeover``, ``failover``, ``broker_crash`` and ``broker_pause`` work in virtual and local runs;
-``partition`` and ``one_way`` too, if the machine has network namespaces; the others in virtual runs only. Containers
-play ``crash``, ``pause``, ``broker_crash``, ``broker_pause`` and ``partition``. Hosts are node ids,
-``broker``, and ``vehicles`` for all vehicles together.
+Hosts are node ids, ``broker``, and ``vehicles`` for all vehicles together.
 """
 
 from collections.abc import Iterator
-from typing import Annotated, Any, Literal, NamedTuple
+from typing import Annotated, Any, ClassVar, Literal, NamedTuple, get_args
 
 from pydantic import Field, model_validator
 
 from sim.scenario.distribution import DurationMs
+from sim.scenario.fault_traits import Traits, delayed, messages, moved, share_of_messages, slowed
 from sim.scenario.quantities import YEAR_S, Hosts, NodeId, ScenarioModel, Seconds, Share
+from sim.util.wording import duration, numeral, percent
 
 Moment = Literal[
     "change",
@@ -29,6 +28,7 @@ Moment = Literal[
 """The moments in a node's work at which a fault can be aimed. ``BaseFault.moment`` describes them."""
 _MOMENT_WAIT_S = 30.0
 _COMMIT_WAIT_S = 10.0
+_AFTER = {"kill": "after a kill", "stop": "after a planned stop", "freeze": "after a freeze"}
 
 
 class Aim(NamedTuple):
@@ -42,6 +42,7 @@ class Aim(NamedTuple):
 class BaseFault(ScenarioModel):
     """Base of all faults. A fault begins at a given time and is repaired after a given duration."""
 
+    traits: ClassVar[Traits]
     at_s: Seconds
     """Start, in seconds of civil time after the scenario's start."""
     for_s: Annotated[float, Field(gt=0, le=YEAR_S, allow_inf_nan=False)] = 60
@@ -113,6 +114,17 @@ class MessageFault(BaseFault):
 class Crash(NodeFault):
     """A node is killed (SIGKILL) and restarted. In virtual runs its last disk write may be torn."""
 
+    traits = Traits(
+        name="crash",
+        story="is killed; what was not on its disk is lost, or partly written",
+        real_modes=("local", "containers"),
+        signal="kill",
+        occupies="process",
+        slows="trips",
+        ends_process=True,
+        starts_process=True,
+        keeps_down=True,
+    )
     kind: Literal["crash"]
     during_commit: bool | None = None
     """Whether the crash waits up to 10 s after ``at_s`` until the node writes to disk, so that requests are under way.
@@ -131,6 +143,14 @@ class Crash(NodeFault):
 class Pause(NodeFault):
     """A node is suspended (SIGSTOP) and resumed."""
 
+    traits = Traits(
+        name="pause",
+        story="hangs",
+        real_modes=("local", "containers"),
+        signal="pause",
+        occupies="process",
+        keeps_down=True,
+    )
     kind: Literal["pause"]
 
 
@@ -142,6 +162,16 @@ class Takeover(NodeFault):
     a proxy.
     """
 
+    traits = Traits(
+        name="takeover",
+        story="loses its serving process, and a standby waits to take over",
+        details=lambda given: _AFTER[given["after"]],
+        real_modes=("local",),
+        needs_standbys=True,
+        occupies="process",
+        ends_process=True,
+        starts_process=True,
+    )
     kind: Literal["takeover"]
     after: Literal["kill", "stop", "freeze"] = "kill"
     """How the serving process fails.
@@ -154,6 +184,15 @@ class Takeover(NodeFault):
 class Failover(BaseFault):
     """The primary of the nodes' PostgreSQL is killed, and its synchronous standby promoted after ``for_s``."""
 
+    traits = Traits(
+        name="failover of the database",
+        story="the database fails over",
+        real_modes=("local",),
+        needs_standbys=True,
+        ends_process=True,
+        starts_process=True,
+        keeps_down=True,
+    )
     kind: Literal["failover"]
 
 
@@ -168,12 +207,28 @@ class BrokerFault(BaseFault):
 class BrokerCrash(BrokerFault):
     """The broker is killed and restarted, without its retained messages."""
 
+    traits = Traits(
+        name="crash of the broker",
+        story="the broker is killed",
+        real_modes=("local", "containers"),
+        signal="kill",
+        occupies="broker",
+        slows="nothing",
+    )
     kind: Literal["broker_crash"]
 
 
 class BrokerPause(BrokerFault):
     """The broker hangs: connections stay open, but no data is sent."""
 
+    traits = Traits(
+        name="pause of the broker",
+        story="the broker hangs",
+        real_modes=("local", "containers"),
+        signal="pause",
+        occupies="broker",
+        slows="nothing",
+    )
     kind: Literal["broker_pause"]
 
 
@@ -182,6 +237,12 @@ class Partition(BaseFault):
     group.
     """
 
+    traits = Traits(
+        name="network partition",
+        story="the network is partitioned",
+        details=lambda given: " | ".join(", ".join(group) for group in given["groups"]),
+        real_modes=("local", "containers"),
+    )
     kind: Literal["partition"]
     groups: Annotated[list[Hosts], Field(min_length=2, max_length=52)]
     """Groups of node ids, ``broker``, and ``vehicles`` for all vehicles together."""
@@ -212,6 +273,12 @@ class Partition(BaseFault):
 class OneWay(BaseFault):
     """Asymmetric partition: messages from some hosts to others are lost, those in the other direction arrive."""
 
+    traits = Traits(
+        name="one-way partition",
+        story="messages are lost in one direction",
+        details=lambda given: f"nothing from {', '.join(given['from'])} to {', '.join(given['to'])}",
+        real_modes=("local",),
+    )
     kind: Literal["one_way"]
     from_: Hosts = Field(alias="from")
     """Senders: node ids, ``broker``, and ``vehicles`` for all vehicles together."""
@@ -238,6 +305,7 @@ class OneWay(BaseFault):
 class Loss(MessageFault):
     """Requests and responses are lost. Gossip is only delayed, because TCP retransmits lost data."""
 
+    traits = Traits(name="lost messages", story="messages are lost", details=share_of_messages)
     kind: Literal["loss"]
     share: Share
     """Share of the messages that are lost, 0 to 1."""
@@ -246,6 +314,11 @@ class Loss(MessageFault):
 class Delay(MessageFault):
     """Messages are delayed."""
 
+    traits = Traits(
+        name="delayed messages",
+        story="messages are delayed",
+        details=lambda given: f"{messages(given)}, {delayed(given)}",
+    )
     kind: Literal["delay"]
     delay_ms: DurationMs
     """Delay added to the latency, drawn for each message."""
@@ -254,6 +327,9 @@ class Delay(MessageFault):
 class Duplicate(MessageFault):
     """Requests and responses are delivered twice."""
 
+    traits = Traits(
+        name="duplicated messages", story="messages are duplicated", details=share_of_messages, slows="nothing"
+    )
     kind: Literal["duplicate"]
     share: Share
     """Share of the messages that are delivered twice, 0 to 1."""
@@ -262,6 +338,11 @@ class Duplicate(MessageFault):
 class Reorder(MessageFault):
     """Messages are delivered out of order."""
 
+    traits = Traits(
+        name="reordered messages",
+        story="messages are reordered",
+        details=lambda given: f"{share_of_messages(given)}, held back {delayed(given)}",
+    )
     kind: Literal["reorder"]
     share: Share
     """Share of the messages that are held back, 0 to 1."""
@@ -272,6 +353,7 @@ class Reorder(MessageFault):
 class DiskSlow(NodeFault):
     """A node's disk is slower."""
 
+    traits = Traits(name="slow disk", story="has a slow disk", details=slowed, disturbs_views=False)
     kind: Literal["disk_slow"]
     factor: Annotated[float, Field(ge=1, le=1_000_000, allow_inf_nan=False)]
     """Factor by which every disk operation takes longer."""
@@ -280,6 +362,7 @@ class DiskSlow(NodeFault):
 class CpuSlow(NodeFault):
     """A node's CPU is slower. Work that has begun when the fault ends is still done slowly."""
 
+    traits = Traits(name="slow CPU", story="has a slow CPU", details=slowed, disturbs_views=False)
     kind: Literal["cpu_slow"]
     factor: Annotated[float, Field(ge=1, le=1_000, allow_inf_nan=False)]
     """Factor by which all work of the node takes more CPU time. Needs a profile in ``virtual.cpu``."""
@@ -288,12 +371,14 @@ class CpuSlow(NodeFault):
 class DiskFull(NodeFault):
     """A node's disk is full: writes fail, and the node stops until there is space."""
 
+    traits = Traits(name="full disk", story="has a full disk", occupies="process", slows="nothing", keeps_down=True)
     kind: Literal["disk_full"]
 
 
 class StoreLock(NodeFault):
     """Another program holds the write lock of a node's database: writes wait, reads work, and the node can't start."""
 
+    traits = Traits(name="locked database", story="has a locked database")
     kind: Literal["store_lock"]
 
 
@@ -308,6 +393,15 @@ class Restore(NodeFault):
     are lost. A backup that lacks no event stays in use.
     """
 
+    traits = Traits(
+        name="outdated backup",
+        story="is backed up, and will be restored from this backup",
+        details=lambda given: f"used for {duration(given['old_s'])}",
+        occupies="process",
+        slows="trips",
+        ends_process=True,
+        starts_process=True,
+    )
     kind: Literal["restore"]
     old_s: Annotated[float, Field(gt=0, le=3_600, allow_inf_nan=False)] = 60
     """How long the node runs on the outdated database."""
@@ -325,6 +419,13 @@ class Move(NodeFault):
     old process is ended.
     """
 
+    traits = Traits(
+        name="move",
+        story="moves to another machine with its database, while its old process still runs, isolated",
+        details=moved,
+        occupies="process",
+        starts_process=True,
+    )
     kind: Literal["move"]
     paused: bool = False
     """Whether the old process is suspended (SIGSTOP) while its machine is isolated."""
@@ -345,6 +446,14 @@ JUMP_S_MAX = 20 * YEAR_S
 class ClockJump(NodeFault):
     """A node's wall clock jumps, and is corrected at the end."""
 
+    traits = Traits(
+        name="clock jump",
+        story="has a clock that jumps",
+        details=lambda given: f"{numeral(abs(given['by_s']), 3)} s {'behind' if given['by_s'] < 0 else 'ahead'}",
+        occupies="clock",
+        slows="nothing",
+        disturbs_views=False,
+    )
     kind: Literal["clock_jump"]
     by_s: Annotated[float, Field(ge=-JUMP_S_MAX, le=JUMP_S_MAX, allow_inf_nan=False)]
     """Size of the jump in seconds: positive values put the clock ahead, negative values behind.
@@ -361,6 +470,14 @@ class ClockJump(NodeFault):
 class ClockDrift(NodeFault):
     """A node's wall clock runs at a wrong rate, and is corrected at the end."""
 
+    traits = Traits(
+        name="clock drift",
+        story="has a clock that runs at a wrong rate",
+        details=lambda given: f"{numeral(abs(given['ppm']), 3)} ppm too {'slow' if given['ppm'] < 0 else 'fast'}",
+        occupies="clock",
+        slows="nothing",
+        disturbs_views=False,
+    )
     kind: Literal["clock_drift"]
     ppm: Annotated[float, Field(ge=-100_000, le=100_000, allow_inf_nan=False)]
     """Rate error in parts per million; negative values slow the clock down.
@@ -372,6 +489,12 @@ class ClockDrift(NodeFault):
 class GossipLoss(BaseFault):
     """The broker loses gossip messages, each for some of its subscribers."""
 
+    traits = Traits(
+        name="lost gossip",
+        story="the broker loses gossip",
+        details=lambda given: f"{percent(given['share'])} of the deliveries",
+        slows="nothing",
+    )
     kind: Literal["gossip_loss"]
     share: Share
     """Share of the deliveries that are lost, 0 to 1."""
@@ -380,6 +503,12 @@ class GossipLoss(BaseFault):
 class GossipRepeat(BaseFault):
     """The broker delivers old gossip messages again."""
 
+    traits = Traits(
+        name="repeated gossip",
+        story="the broker delivers old gossip again",
+        details=lambda given: f"an old message after {percent(given['share'])} of the deliveries",
+        slows="nothing",
+    )
     kind: Literal["gossip_repeat"]
     share: Share
     """Share of the deliveries that are followed by an old message, 0 to 1."""
@@ -388,6 +517,12 @@ class GossipRepeat(BaseFault):
 class GossipForge(BaseFault):
     """An unauthorized client of the broker publishes forged gossip messages."""
 
+    traits = Traits(
+        name="forged gossip",
+        story="an unauthorized client forges gossip",
+        details=lambda given: f"about {numeral(given['per_s'], 3)} a second",
+        slows="nothing",
+    )
     kind: Literal["gossip_forge"]
     per_s: Annotated[float, Field(ge=0, le=1_000, allow_inf_nan=False)]
     """Forged messages per second of civil time, on average."""
@@ -421,12 +556,26 @@ Fault = Annotated[
 ]
 """Any fault. Use ``match`` on the classes, or read ``kind``."""
 
-STANDBY_KINDS = ("takeover", "failover")
-"""Kinds of fault that make every node run with a standby."""
-LOCAL_KINDS = ("crash", "pause", *STANDBY_KINDS, "broker_crash", "broker_pause", "partition", "one_way")
-"""Faults that also work in local runs; the last two need network namespaces."""
-CONTAINER_KINDS = ("crash", "pause", "broker_crash", "broker_pause", "partition")
-"""Faults that also work on containers."""
+OBSERVED = "restart"
+"""The kind of a fault that a run has observed, but not caused."""
+TRAITS: dict[str, Traits] = {
+    get_args(model.model_fields["kind"].annotation)[0]: model.traits for model in get_args(get_args(Fault)[0])
+}
+"""The traits of each kind of fault that a scenario can have."""
+_OBSERVED_TRAITS = Traits(
+    name="restart",
+    story="restart",
+    details=lambda given: f"observed, not caused by the run: the node's epoch rose to {given['epoch']}",
+    ends_process=True,
+    starts_process=True,
+)
+
+
+def traits_of(kind: str) -> Traits:
+    """Return the traits of a kind that a history has recorded, which another version may have written."""
+    if kind == OBSERVED:
+        return _OBSERVED_TRAITS
+    return TRAITS.get(kind) or Traits(name=kind.replace("_", " "), story=kind)
 
 
 def plain_fault(fault: Fault) -> dict[str, Any]:

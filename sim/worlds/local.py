@@ -147,7 +147,7 @@ class LocalWorld:
             await self._partition(fault, hold)
             return
         children = self._hit_by(fault)
-        if fault.kind in ("crash", "broker_crash"):
+        if fault.traits.signal == "kill":
             await gather_all(child.kill() for child in children)
             await hold()
             await gather_all(child.start() for child in children)

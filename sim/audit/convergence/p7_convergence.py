@@ -14,7 +14,8 @@ from typing import NamedTuple
 
 from sim.audit.convergence.p7_membership import check_membership
 from sim.audit.convergence.p7_searches import check_searches
-from sim.audit.convergence.p7_view_age import MISLEADING_FAULTS, ViewAges
+from sim.audit.convergence.p7_view_age import ViewAges
+from sim.audit.fault_kinds import ENDING_FAULTS, MISLEADING_FAULTS
 from sim.audit.linearizability.p5_explanations import objection_to_read
 from sim.audit.point_model import PointLog, PointState
 from sim.audit.reading.audit_input import AuditInput
@@ -271,8 +272,7 @@ def _check_order(audit_input: AuditInput, ages: ViewAges, findings: Findings) ->
 def _process_ends(audit_input: AuditInput) -> dict[str, list[int]]:
     """Return the lines at which each node's processes end, by faults, observed restarts and final gauges."""
     metadata = audit_input.metadata
-    ending = ("crash", "move", "takeover")
-    crashes = [(fault.node, fault.line) for fault in metadata.faults if fault.kind in ending and fault.node]
+    crashes = [(fault.node, fault.line) for fault in metadata.faults if fault.kind in ENDING_FAULTS and fault.node]
     # An observed restart may have happened at any line of its period.
     restarts = [
         (restart.node, line) for restart in metadata.restarts for line in range(restart.after_line, restart.before_line)

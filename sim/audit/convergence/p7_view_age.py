@@ -16,16 +16,14 @@ from collections import defaultdict
 from math import inf
 
 from sim.audit.convergence.p7_membership import ping_round_s
+from sim.audit.fault_kinds import GOSSIP_FAULTS, MISLEADING_FAULTS
 from sim.audit.reading.audit_input import AuditInput
 from sim.audit.reading.history import Operation, owner_of
-from sim.audit.reading.run_metadata import GOSSIP_FAULTS
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
 
 _REPAIR_S_MIN = 20.0
 """Least time for a repair: however short the pauses are, the questions to an owner take time too."""
-MISLEADING_FAULTS = ("gossip_forge", "restore")
-"""Faults after which a version doesn't tell a view's age, until the view has been repaired."""
 _UNKNOWN_POINT = "unknown-point"
 _OVERLOADED = (429, 503)
 _S = 1_000_000_000

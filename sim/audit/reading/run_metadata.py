@@ -9,6 +9,7 @@ from numbers import Real
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from sim.audit.fault_kinds import GOSSIP_FAULTS, TIMED_FAULTS
 from sim.errors import AuditError
 from sim.records.history import HistoryError, Json, read_history
 
@@ -16,8 +17,6 @@ LEAP_MIN_S = 300.0
 """Smallest jump of its clock that a node takes for a leap."""
 _ROUNDING_NS = 2e6
 """Error of a time that was converted from a node's milliseconds."""
-GOSSIP_FAULTS = frozenset({"broker_crash", "broker_pause", "gossip_loss", "gossip_repeat"})
-_TIMED_FAULTS = GOSSIP_FAULTS | {"crash", "partition", "one_way"}
 
 
 @dataclass(slots=True)
@@ -227,7 +226,7 @@ class RunMetadata:
         seen = set()
         for fault in (fault for fault in self.faults if fault.state == "broken"):
             seen.add((fault.kind, fault.node, fault.time_ns // 10**9))
-            if len(seen) > 1 or fault.kind not in _TIMED_FAULTS:
+            if len(seen) > 1 or fault.kind not in TIMED_FAULTS:
                 return fault.time_ns
         return inf
 

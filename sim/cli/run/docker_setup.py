@@ -34,7 +34,7 @@ def check_docker_plays(scenario: Scenario, *, creates_containers: bool) -> None:
     """Raise ``BadOption`` if the engine lacks an ability that the scenario needs."""
     from sim.worlds.containers.docker import check_abilities
 
-    pauses = any(fault.kind in ("pause", "broker_pause") for fault in scenario.faults)
+    pauses = any(fault.traits.signal == "pause" for fault in scenario.faults)
     limits_cpus = creates_containers and scenario.network.container_cpus is not None
     _ask(check_abilities(pauses=pauses, limits_cpus=limits_cpus))
 

@@ -2,7 +2,7 @@
 
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf
 from typing import Any
@@ -12,39 +12,15 @@ from sim.measure.conclusion import Conclusion
 from sim.measure.faults.recovery import Symptoms
 from sim.measure.faults.takeover_waits import Waiting, waiting
 from sim.measure.propagation.lags import Propagation
-from sim.scenario.faults import STANDBY_KINDS
+from sim.scenario.fault_traits import Traits
+from sim.scenario.faults import OBSERVED, traits_of
 from sim.scenario.quantities import BROKER, VEHICLES
-from sim.util.wording import duration, numeral, percent
-
-OBSERVED = "restart"
-"""The kind of a fault that the run has observed, but not caused."""
-_NAMES = {
-    "failover": "failover of the database",
-    "broker_crash": "crash of the broker",
-    "broker_pause": "pause of the broker",
-    "partition": "network partition",
-    "one_way": "one-way partition",
-    "loss": "lost messages",
-    "delay": "delayed messages",
-    "duplicate": "duplicated messages",
-    "reorder": "reordered messages",
-    "disk_slow": "slow disk",
-    "cpu_slow": "slow CPU",
-    "disk_full": "full disk",
-    "store_lock": "locked database",
-    "restore": "outdated backup",
-    "clock_jump": "clock jump",
-    "clock_drift": "clock drift",
-    "gossip_loss": "lost gossip",
-    "gossip_repeat": "repeated gossip",
-    "gossip_forge": "forged gossip",
-}
-"""Display names of the fault kinds whose names differ from the names in scenarios."""
+from sim.util.wording import duration
 
 
 def named(kind: str, node: str | None, *, is_graceful: bool = False) -> str:
     """Return the fault's name: ``crash of server2``, ``pause of the broker``, ``lost messages``."""
-    name = "graceful stop" if is_graceful else _NAMES.get(kind, kind.replace("_", " "))
+    name = "graceful stop" if is_graceful else traits_of(kind).name
     return name if node is None else f"{name} of {node}"
 
 
@@ -76,82 +52,12 @@ def _first_few(names: Sequence[str]) -> str:
     return ", ".join(names if len(names) <= _NAMES_MAX else [*names[: _NAMES_MAX - 1], "…"])
 
 
-def details(kind: str, parameters: Mapping[str, Any]) -> str:
-    """Return the fault's parameters in words (``20 % of all messages``); empty if there are none."""
-    describe = _DETAILS.get(kind)
-    try:
-        return "" if describe is None else describe(parameters)
-    except KeyError, TypeError, ValueError:  # another version's history, or one that was changed by hand
-        return ""
-
-
-def _share(parameters: Mapping[str, Any]) -> str:
-    return percent(parameters["share"])
-
-
-def _of_messages(parameters: Mapping[str, Any]) -> str:
-    hosts = parameters.get("hosts")
-    return f"messages from or to {', '.join(hosts)}" if hosts else "all messages"
-
-
-def _delayed(parameters: Mapping[str, Any]) -> str:
-    """Return a delay's distribution in words."""
-    ((kind, numbers), *_) = parameters["delay_ms"].items()
-    if kind in {"uniform", "triangular"}:
-        return f"by {numeral(numbers[0], 3)} to {numeral(numbers[-1], 3)} ms"
-    about = {"constant": "", "exponential": " on average", "lognormal": " in the median"}[kind]
-    return f"by {numeral(numbers[0] if kind == 'lognormal' else numbers, 3)} ms{about}"
-
-
-def _slowed(parameters: Mapping[str, Any]) -> str:
-    return f"{numeral(parameters['factor'], 3)} times as slow"
-
-
-def _jump(parameters: Mapping[str, Any]) -> str:
-    by_s = parameters["by_s"]
-    return f"{numeral(abs(by_s), 3)} s {'behind' if by_s < 0 else 'ahead'}"
-
-
-def _drift(parameters: Mapping[str, Any]) -> str:
-    ppm = parameters["ppm"]
-    return f"{numeral(abs(ppm), 3)} ppm too {'slow' if ppm < 0 else 'fast'}"
-
-
-_AFTER = {"kill": "after a kill", "stop": "after a planned stop", "freeze": "after a freeze"}
-_DETAILS: dict[str, Callable[[Mapping[str, Any]], str]] = {
-    OBSERVED: lambda given: f"observed, not caused by the run: the node's epoch rose to {given['epoch']}",
-    "takeover": lambda given: _AFTER[given["after"]],
-    "partition": lambda given: " | ".join(", ".join(group) for group in given["groups"]),
-    "one_way": lambda given: f"nothing from {', '.join(given['from'])} to {', '.join(given['to'])}",
-    "loss": lambda given: f"{_share(given)} of {_of_messages(given)}",
-    "delay": lambda given: f"{_of_messages(given)}, {_delayed(given)}",
-    "duplicate": lambda given: f"{_share(given)} of {_of_messages(given)}",
-    "reorder": lambda given: f"{_share(given)} of {_of_messages(given)}, held back {_delayed(given)}",
-    "disk_slow": _slowed,
-    "cpu_slow": _slowed,
-    "restore": lambda given: f"used for {duration(given['old_s'])}",
-    "move": lambda given: (
-        f"to another machine, address {given['address']}; the old process "
-        f"{'is suspended' if given['paused'] else 'runs on'} while isolated, then reachable for {duration(given['old_s'])}"
-    ),
-    "clock_jump": _jump,
-    "clock_drift": _drift,
-    "gossip_loss": lambda given: f"{_share(given)} of the deliveries",
-    "gossip_repeat": lambda given: f"an old message after {_share(given)} of the deliveries",
-    "gossip_forge": lambda given: f"about {numeral(given['per_s'], 3)} a second",
-}
-
-
 _REQUEST_S_MAX = 120
 """Longest duration of a request: clients time out after 60 s at most."""
 _ROUNDING_S = 1e-6
 """Keeps a recovery that ends exactly with a hole outside that hole."""
 _SHARED_HOSTS = (BROKER, VEHICLES)
 """The hosts other than nodes. A partition that doesn't list them has them in its first group."""
-_RESTARTS = ("crash", "restore", "move", OBSERVED, *STANDBY_KINDS)
-"""The faults that are mended only when a node is ready again, which is evidence of a recovery without any request."""
-_KEEPING_DOWN = ("crash", "pause", "disk_full", "failover")
-"""The faults during which a node serves nobody."""
 _NAMES_MAX = 3
 """Most hosts of a list, and most groups of a partition, in a fault's name. ``Fault.details`` has all."""
 _REASONS_MAX = 4
@@ -224,6 +130,11 @@ class Fault(Conclusion):
     """Whether somebody who watched the run has ordered the fault."""
 
     @property
+    def traits(self) -> Traits:
+        """The words and the effects of the fault's kind."""
+        return traits_of(self.kind)
+
+    @property
     def is_observed(self) -> bool:
         """Whether the run only saw the fault, between the last response before it (``broken``) and the first after it."""
         return self.kind == OBSERVED
@@ -236,7 +147,7 @@ class Fault(Conclusion):
     @property
     def is_outage(self) -> bool:
         """Whether the run caused the fault, and no standby served meanwhile."""
-        return not self.is_observed and self.kind not in STANDBY_KINDS
+        return not self.is_observed and not self.traits.needs_standbys
 
     @property
     def mended_s(self) -> float:
@@ -271,7 +182,10 @@ class Fault(Conclusion):
     @property
     def details(self) -> str:
         """The fault's parameters in words (``20 % of all messages``); empty if there are none."""
-        return details(self.kind, self.parameters)
+        try:
+            return self.traits.details(self.parameters)
+        except KeyError, TypeError, ValueError:  # another version's history, or one that was changed by hand
+            return ""
 
     def touches(self, node_id: str) -> bool:
         """Whether the fault affects ``node_id``, or something that all nodes share."""
@@ -286,7 +200,7 @@ class Fault(Conclusion):
         if self.node is None or self.mended is None:
             return False
         return any(
-            other.kind in _KEEPING_DOWN
+            other.traits.keeps_down
             and other.touches(self.node)
             and other.broken.at_s <= self.mended.at_s < other.mended_s
             for other in faults
@@ -361,7 +275,7 @@ class Faults:
         settled_s = propagation.settled_s(mended_s)
         overlapping = [other for other in faults if other.broken.at_s <= mended_s < other.mended_s]
         if any(last_error_s > mended_s or settled_s >= other.mended_s for other in overlapping):
-            return 0.0 if fault.kind in _RESTARTS else None
+            return 0.0 if fault.traits.starts_process else None
         end_s = min(next_s, max(last_error_s, settled_s))
         return None if end_s == inf else end_s - mended_s
 
@@ -416,7 +330,7 @@ def _interrupted(fault: Mapping[str, Any], operations: Operations) -> int:
 
 
 def _waiting(fault: Mapping[str, Any], operations: Operations) -> Waiting | None:
-    if fault["kind"] not in STANDBY_KINDS:
+    if not traits_of(fault["kind"]).needs_standbys:
         return None
     return waiting(operations, _rows_meanwhile(fault, operations), fault["node"], round(fault["broken"].at_s * 1e9))
 

@@ -7,9 +7,6 @@ from sim.measure.faults.effects import Fault, Moment
 from sim.report.watch.frames import HostState, Notice
 from sim.scenario.quantities import BROKER, VEHICLES
 
-_KILLS = ("crash", "broker_crash")
-_PAUSES = ("pause", "broker_pause")
-
 
 def is_active(fault: Fault, from_s: float, until_s: float) -> bool:
     """Whether a fault, or the recovery from the fault, lasts for a part of a period."""
@@ -19,9 +16,9 @@ def is_active(fault: Fault, from_s: float, until_s: float) -> bool:
 def state_of(host: str, active: Sequence[Fault], from_s: float) -> HostState:
     """Return a host's worst state in a frame that begins at ``from_s``, and has the ``active`` faults."""
     own = [fault for fault in active if (fault.node or BROKER) == host]
-    if kills := [fault for fault in own if fault.kind in _KILLS]:
+    if kills := [fault for fault in own if fault.traits.signal == "kill"]:
         return "dead" if any(_at_s(kill.mending) >= from_s for kill in kills) else "starting"
-    if any(fault.kind in _PAUSES for fault in own):
+    if any(fault.traits.signal == "pause" for fault in own):
         return "paused"
     return "cut off" if any(_cuts_off(fault, host) for fault in active) else "up"
 
@@ -29,10 +26,10 @@ def state_of(host: str, active: Sequence[Fault], from_s: float) -> HostState:
 def fault_notices(fault: Fault, from_s: float, until_s: float) -> Iterator[Notice]:
     """Yield the sentences about the beginning and the end of an active fault, if they lie in a frame."""
     host = fault.node or "The broker"
-    if fault.kind in _KILLS:
+    if fault.traits.signal == "kill":
         beginning = f"{host} was stopped." if fault.is_graceful else f"{host} was killed."
         end = f"{host} is up again."
-    elif fault.kind in _PAUSES:
+    elif fault.traits.signal == "pause":
         beginning = f"{host} was paused."
         end = f"{host} runs again."
     else:

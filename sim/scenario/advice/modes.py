@@ -9,7 +9,7 @@ from pydantic import BaseModel
 
 from nodes.util.documents import DocumentError
 from nodes.util.documents.problems import Problem
-from sim.scenario.faults import CONTAINER_KINDS, LOCAL_KINDS, BrokerFault
+from sim.scenario.faults import TRAITS, BrokerFault
 from sim.scenario.limits.terms import OF_STATIONS
 from sim.scenario.load import LoadedScenario
 from sim.scenario.own_code import is_own_code
@@ -241,8 +241,8 @@ def check_local(loaded: LoadedScenario) -> None:
     refuse_companies(loaded)
     problems = []
     for at, fault in enumerate(loaded.scenario.faults):
-        if fault.kind not in LOCAL_KINDS:
-            message = f"{fault.kind} {_ONLY_VIRTUAL}; local runs have {', '.join(LOCAL_KINDS)}"
+        if "local" not in fault.traits.real_modes:
+            message = f"{fault.kind} {_ONLY_VIRTUAL}; local runs have {_kinds_of('local')}"
             problems.append(loaded.problem(("faults", at, "kind"), message))
     problems += _random_fault_problems(loaded)
     problems += _strategy_problems(loaded)
@@ -275,9 +275,9 @@ def check_deployable(loaded: LoadedScenario) -> None:
 def _container_fault_problems(loaded: LoadedScenario) -> Iterator[Problem]:
     """Yield a problem for each fault that Docker can't play, with the modes that can."""
     for at, fault in enumerate(loaded.scenario.faults):
-        if fault.kind not in CONTAINER_KINDS:
-            modes = "--mode local or --mode virtual" if fault.kind in LOCAL_KINDS else "--mode virtual"
-            message = f"{fault.kind} needs {modes}; containers have {', '.join(CONTAINER_KINDS)}"
+        if "containers" not in fault.traits.real_modes:
+            modes = "--mode local or --mode virtual" if "local" in fault.traits.real_modes else "--mode virtual"
+            message = f"{fault.kind} needs {modes}; containers have {_kinds_of('containers')}"
             yield loaded.problem(("faults", at, "kind"), message)
 
 
@@ -311,6 +311,10 @@ def _moment_problems(loaded: LoadedScenario) -> Iterator[Problem]:
     for at, fault in enumerate(loaded.scenario.faults):
         if fault.moment is not None:
             yield loaded.problem(("faults", at, "moment"), f"a fault at a moment {_ONLY_VIRTUAL}; remove this key")
+
+
+def _kinds_of(mode: str) -> str:
+    return ", ".join(kind for kind, traits in TRAITS.items() if mode in traits.real_modes)
 
 
 def _standby_problems(loaded: LoadedScenario) -> Iterator[Problem]:

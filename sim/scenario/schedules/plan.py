@@ -107,15 +107,6 @@ _FOR_S_MIN = 0.001
 _DECIMALS = 3
 """Decimals of drawn times: milliseconds, so that a scenario file stays readable."""
 
-_EXCLUSIVE = {"crash": "process", "pause": "process", "disk_full": "process", "restore": "process",
-              "move": "process", "takeover": "process",
-              "clock_jump": "clock", "clock_drift": "clock",
-              "broker_crash": "broker", "broker_pause": "broker"}  # fmt: skip
-"""The resource that a fault of each kind occupies.
-
-Faults with the same resource exclude each other: a process that is down cannot be paused.
-"""
-
 _ANY_FAULT: TypeAdapter[Fault] = TypeAdapter(Fault)
 
 
@@ -177,4 +168,4 @@ def _sort_key(fault: Fault) -> tuple[float, str, str]:
 
 def _target_of(fault: Fault) -> str:
     """Return the resource and node that the fault occupies. Drawn faults with the same target never overlap."""
-    return f"{_EXCLUSIVE.get(fault.kind, fault.kind)} {fault.on_node or ''}"
+    return f"{fault.traits.occupies or fault.kind} {fault.on_node or ''}"

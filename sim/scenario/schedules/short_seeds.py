@@ -22,7 +22,7 @@ from typing import get_args
 
 from sim.engine.randomness import Randomness
 from sim.records.history import Json
-from sim.scenario.faults import STANDBY_KINDS, Moment
+from sim.scenario.faults import Moment, traits_of
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schedules.drawn_limits import TINY, TINY_IN_SHORT_SEEDS, draw_limits
 from sim.scenario.schema import Scenario
@@ -160,7 +160,7 @@ def _other_rates(randomness: Randomness, duration_s: float) -> Json:
     rates: Json = {}
     for kind in RandomFaults.model_fields:
         rng = randomness.stream("short_seed", f"fault.{kind}")
-        if kind not in (*STANDBY_KINDS, "aimed") and rng.random() < _KIND_SHARE:
+        if kind != "aimed" and not traits_of(kind).needs_standbys and rng.random() < _KIND_SHARE:
             per_hour = rng.uniform(*_TIMES_PER_SEED) * 3_600 / duration_s
             rates[kind] = {"per_hour": round(per_hour, 2), "for_s": {"lognormal": [rng.choice(_FOR_S), 1]}}
     return rates

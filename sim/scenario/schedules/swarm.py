@@ -69,7 +69,7 @@ from typing import get_args
 from nodes.util.fault_points import FAULT_POINTS
 from sim.engine.randomness import Randomness
 from sim.records.history import Json
-from sim.scenario.faults import STANDBY_KINDS, plain_fault
+from sim.scenario.faults import plain_fault, traits_of
 from sim.scenario.fleet import CROWD_KEYS
 from sim.scenario.ocpi import PartyFault
 from sim.scenario.partners import Lie
@@ -468,6 +468,6 @@ def _rates(randomness: Randomness, given: Json) -> Json:
         exists = rng.random() < _KIND_SHARE
         per_hour = math.exp(rng.uniform(*map(math.log, _PER_HOUR_OF.get(kind, _PER_HOUR))))
         for_s = rng.choice(_FOR_S)
-        if kind not in (*rates, *STANDBY_KINDS, "aimed") and exists and not has_none:
+        if kind not in (*rates, "aimed") and not traits_of(kind).needs_standbys and exists and not has_none:
             rates[kind] = {"per_hour": round(per_hour, 2), "for_s": {"lognormal": [for_s, 1]}}
     return rates

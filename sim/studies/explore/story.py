@@ -7,6 +7,7 @@ from pathlib import Path
 from sim.audit.violation_story import members_text, version_text
 from sim.errors import LaboratoryError
 from sim.records.history import Json, read_history
+from sim.scenario.faults import traits_of
 from sim.studies.explore.outcome import ReportedViolation, SeedOutcome, Signature
 
 
@@ -29,32 +30,6 @@ With more lines, only the violation's evidence is shown.
 """
 _LAST_LINES = 20
 """Number of history lines shown before an exception."""
-_FAULT_TEXTS = {
-    "crash": "is killed; what was not on its disk is lost, or partly written",
-    "pause": "hangs",
-    "takeover": "loses its serving process, and a standby waits to take over",
-    "failover": "the database fails over",
-    "broker_crash": "the broker is killed",
-    "broker_pause": "the broker hangs",
-    "disk_full": "has a full disk",
-    "store_lock": "has a locked database",
-    "restore": "is backed up, and will be restored from this backup",
-    "move": "moves to another machine with its database, while its old process still runs, isolated",
-    "disk_slow": "has a slow disk",
-    "cpu_slow": "has a slow CPU",
-    "clock_jump": "has a clock that jumps",
-    "clock_drift": "has a clock that runs at a wrong rate",
-    "partition": "the network is partitioned",
-    "one_way": "messages are lost in one direction",
-    "loss": "messages are lost",
-    "delay": "messages are delayed",
-    "duplicate": "messages are duplicated",
-    "reorder": "messages are reordered",
-    "gossip_loss": "the broker loses gossip",
-    "gossip_repeat": "the broker delivers old gossip again",
-    "gossip_forge": "an unauthorized client forges gossip",
-}
-"""Description of each kind of fault. If the fault has a node, the node's name precedes the description."""
 
 
 def failure_story(outcome: SeedOutcome, signature: Signature, history: Path) -> list[str]:
@@ -152,7 +127,7 @@ def _line(line: Json) -> str:
 def _fault(line: Json) -> str:
     value = dict(line.get("value") or {})
     state = value.pop("state", "broken")
-    words = "gets SIGTERM" if value.pop("graceful", False) else _FAULT_TEXTS.get(line["f"], line["f"])
+    words = "gets SIGTERM" if value.pop("graceful", False) else traits_of(line["f"]).story
     node = line.get("node")
     if state != "broken":
         return f"{line['f']}{f' of {node}' if node else ''}: {state}"

@@ -107,10 +107,10 @@ class ContainerFaults:
                 self._ledger.forget(container)
 
     def _wanted_state(self, host: str) -> str:
-        kinds = {fault.kind for fault in self._active if not isinstance(fault, Partition) and _victim(fault) == host}
-        if kinds & {"crash", "broker_crash"}:
+        signals = {fault.traits.signal for fault in self._active if fault.traits.signal and _victim(fault) == host}
+        if "kill" in signals:
             return "exited"
-        return "paused" if kinds else "running"
+        return "paused" if signals else "running"
 
     async def _set_state(self, host: str, on_effect: Callable[[], None] = lambda: None) -> None:
         """Kill, start, pause or resume a container, until it has the state that the active faults demand."""
