@@ -14,6 +14,6 @@ async def test_a_follower_gets_only_the_time_that_is_left(tmp_path):
         await client.create()
         left_ms = []
         client.node.dispatcher.routes[Reserve].guards.append(lambda *_: asyncio.sleep(0.05))
-        client.node.dispatcher.follow([Reserve], lambda request: left_ms.append(request.timeout_ms))
+        client.node.dispatcher.follow([Reserve], lambda _, time_ms: left_ms.append(time_ms))
         assert (await client.reserve()).status == 201
         assert 0 < left_ms[0] <= client.node.config.limits.request_timeout_ms - 45
