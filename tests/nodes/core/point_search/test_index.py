@@ -94,11 +94,14 @@ async def test_own_and_foreign_points_are_one_list_in_order_of_id(bench: Bench) 
         (".b", "b"),
         ("server", "ab"),
         ("joão inn", ""),
+        ("2", "a"),
+        ("inn 2", ""),
+        ("type  2", "b"),
     ],
 )
 @pytest.mark.parametrize("near", [None, Near(-8.0, -34.9, 1_000)])
 async def test_a_text_finds_the_points_that_have_all_its_words(bench: Bench, text: str, slugs: str, near) -> None:
-    await bench.own("a", name="Praça São João", location=Location(-8.0, -34.9, "Rua da Aurora"))
+    await bench.own("a", name="Praça São João", location=Location(-8.0, -34.9, "Rua da Aurora 21"))
     place = {"lat": -8.0, "lon": -34.9, "address": None}
     bench.foreign("server2.b", name="Inn", connector="IEC_62196_T2", company="Volt", location=place)
     assert "".join(point_id[-1] for point_id in bench.ids(text=text, near=near)) == slugs

@@ -6,11 +6,10 @@ import { broker, isConfirmed, onBroker, onPointHeard } from "./broker.js";
 import { connection, onConnection } from "./connection.js";
 import { emitter } from "./emitter.js";
 import { onEvent, onReconnect, watchPoints } from "./event_stream.js";
-import { folded } from "./format.js";
 import { t } from "./i18n.js";
 import { followMissingNodes, markPresent, missing, onMissingNode } from "./missing_nodes.js";
 import { refreshSummary, summary } from "./point_summary.js";
-import { matches } from "./point_text.js";
+import { isNarrowerText, matches } from "./point_text.js";
 import { isLocal, onScope } from "./scope.js";
 import { now } from "./server_time.js";
 import { withShownStatus } from "./status.js";
@@ -107,9 +106,7 @@ function answersSearch({ filters, items, hasMore }) {
 /** Whether each point that passes `narrow` also passes `wide`. */
 function isNarrower(narrow, wide) {
   const { q: text = "", ...others } = wide;
-  const typed = folded(narrow.q ?? "");
-  const words = folded(text).split(/\s+/);
-  const hasWords = words.every((word) => typed.includes(word));
+  const hasWords = isNarrowerText(narrow.q ?? "", text);
   return hasWords && Object.entries(others).every(([name, value]) => value === "" || value === narrow[name]);
 }
 

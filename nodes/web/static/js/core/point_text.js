@@ -27,16 +27,27 @@ export const connectorName = (point) =>
 /** The longest text that the nodes search for. */
 export const SEARCH_CHARS_MAX = 100;
 
+/** Return a text without accents and case, and with a connector's name such as "Type 2" as one word. */
+const searchable = (text) => folded(text).replace(/\b(type|tipo|ccs)\s+(?=\d)/g, "$1");
+
+const wordsOf = (text) => searchable(text).split(/\s+/);
+const isNumber = (word) => /^\d+$/.test(word);
+
 /**
- * Whether a point's name, address, id, company and connector contain all typed words, regardless of accents and case.
+ * Whether a point's name, address, id, company and connector contain all typed words, regardless of accents and case. A
+ * number counts only in the name, the address, and the id without its node, because many points share the other parts.
  * The nodes have the same rule in `nodes/core/point_search/text_search.py`.
  */
 export function matches(point, text) {
   if (text === "") return true;
-  const words = folded(
-    `${point.name} ${point.location.address ?? ""} ${point.id} ${point.company ?? ""} ${connectorName(point)}`,
-  );
-  return folded(text)
-    .split(/\s+/)
-    .every((word) => words.includes(word));
+  const own = searchable(`${point.name} ${point.location.address ?? ""} ${point.id.split(".")[1]}`);
+  const shared = searchable(`${point.id} ${point.company ?? ""} ${connectorName(point)}`);
+  return wordsOf(text).every((word) => own.includes(word) || (!isNumber(word) && shared.includes(word)));
+}
+
+/** Whether each point that `matches` the text `narrow` also matches the text `wide`. */
+export function isNarrowerText(narrow, wide) {
+  const isImplied = (word) =>
+    wordsOf(narrow).some((other) => other.includes(word) && isNumber(other) >= isNumber(word));
+  return wordsOf(wide).every(isImplied);
 }
