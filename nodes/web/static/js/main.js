@@ -10,6 +10,7 @@ import { onOutbox, stopRequests } from "./core/outbox.js";
 import { followPoints, onPoints, refreshPoints, searchFor } from "./core/point_store.js";
 import { followResponses } from "./core/responses.js";
 import { onRedraw, redraw } from "./core/store.js";
+import { keepFocus } from "./core/ui/focus.js";
 import { focusHeading, LazyView } from "./core/ui/lazy_view.js";
 import { followBookings } from "./driver/bookings.js";
 import { BookingsPage } from "./driver/bookings_view.js";
@@ -84,6 +85,7 @@ function followAddress() {
 
 await loadTexts("first_visit");
 addEventListener("hashchange", followAddress);
+keepFocus(app);
 onRedraw(draw);
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", redraw);
 for (const onChange of [onPoints, onOutbox, onIdentity, onConnection, onBroker]) onChange(redraw);

@@ -47,6 +47,7 @@ export async function followBroker() {
     keepalive: KEEPALIVE_S,
     connectTimeout: CONNECT_MS,
     reconnectPeriod: waits.next(),
+    reconnectOnConnackError: true, // a broker that is starting or overloaded refuses for a while
     resubscribe: false,
     timerVariant: "native", // the default is a worker made of a script text, which the policy forbids
   });

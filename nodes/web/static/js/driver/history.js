@@ -11,6 +11,7 @@ import { bookings } from "./bookings.js";
 import { beginning, placeName, wantedTime } from "./waiting.js";
 
 const HISTORY_MOST = 40;
+const CANCELLED_FIRST = 2; // the further days of a cancelled series come last, or they would bury the receipts
 
 /** Return the props of the history's rows, newest first. */
 export function useHistory() {
@@ -28,8 +29,11 @@ export function useHistory() {
     const key = bill.session_id ?? bill.reservation_id ?? bill.id;
     rows.set(key, { key, item: bill, ...rows.get(key), bill });
   }
-  const atMs = ({ item }) => item.started_ms ?? beginning(item);
-  return [...rows.values()].sort((a, b) => atMs(b) - atMs(a)).slice(0, HISTORY_MOST);
+  const atMs = ({ item }) => item.started_ms ?? Math.min(beginning(item), item.released_ms ?? Infinity);
+  const newestFirst = [...rows.values()].sort((a, b) => atMs(b) - atMs(a));
+  const isCancelledAhead = ({ item, bill }) => bill === null && item.released_ms < item.start_ms;
+  const further = newestFirst.filter(isCancelledAhead).slice(CANCELLED_FIRST);
+  return [...newestFirst.filter((row) => !further.includes(row)), ...further].slice(0, HISTORY_MOST);
 }
 
 /** Return a row of a list of past charges: `name` and `facts` at its left, `result` and `note` at its right. */

@@ -29,7 +29,6 @@ export function useNeeds(id, zone, stated = {}) {
     required: false,
     onPick: setDeparture,
     onClear: setDeparture,
-    onInvalid: ({ target }) => target.closest("details").setAttribute("open", ""),
   });
   const wanted = h(Field, {
     form,

@@ -7,6 +7,7 @@ import { get, Problem } from "../core/api.js";
 import { decimals, formatter, money, quantity } from "../core/format.js";
 import { t } from "../core/i18n.js";
 import { points } from "../core/point_store.js";
+import { now } from "../core/server_time.js";
 import { card, linkTo } from "../core/ui/elements.js";
 import { useRead } from "../core/ui/hooks.js";
 import { icon } from "../core/ui/icons.js";
@@ -65,9 +66,13 @@ async function readFigures(period, filter) {
   }
 }
 
-/** As `useRead`, for the figures of `day` or `month`. */
+/** As `useRead`, for the figures of `day` or `month`. They are read anew when a day begins. */
 export const useFigures = (period, filter) =>
-  useRead(["figures", period, filter], () => readFigures(period, filter), FIGURES_MS);
+  useRead(
+    ["figures", period, filter, localText(now(), zone).slice(0, 10)],
+    () => readFigures(period, filter),
+    FIGURES_MS,
+  );
 
 /** The section of `day` or `month`. `figures` is null until they are read. */
 export function FiguresSection({ period, figures }) {

@@ -45,7 +45,13 @@ export function View() {
   const hasPoints = !points.isLoaded || ownPoints.length > 0;
   const isUnused = month.state === "whole" && isIdle(month.data);
   const hasFigures = hasPoints || (month.data !== null && !isUnused);
-  const date = new Date(now()).toLocaleDateString(language(), { weekday: "long", day: "numeric", month: "long" });
+  const dayMs = day.data?.current.from_ms ?? now(); // the date is that of the figures
+  const date = new Date(dayMs).toLocaleDateString(language(), {
+    weekday: "long",
+    day: "numeric",
+    month: "long",
+    timeZone: day.data?.time_zone,
+  });
   const share = points.isLoaded && t("today.in_use", { used: sessionIds.length, n: ownPoints.length });
   const zone = (day.data ?? month.data)?.time_zone.replaceAll("_", " ");
   return [

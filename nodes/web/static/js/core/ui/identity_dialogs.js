@@ -49,7 +49,7 @@ export function SignInDialog({ block, onToken, onUnblocked }) {
   const secret = { type: "password", autocomplete: "off", spellcheck: false };
   return h(
     Dialog,
-    { title: t("session.title"), isRequired: true, form: { onSubmit: insteadOfDefault(send) } },
+    { title: t("session.title"), look: "sign-in", isRequired: true, form: { onSubmit: insteadOfDefault(send) } },
     softText(t("session.why")),
     ["localhost", "127.0.0.1"].includes(location.hostname) && softText(t("session.own_network")),
     h("label", { for: "token" }, t("session.token")),

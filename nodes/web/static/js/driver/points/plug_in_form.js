@@ -20,7 +20,7 @@ import { failureNote } from "../request_buttons.js";
 const MINUTE_MS = 60_000;
 const CHARGE_MS = 120 * MINUTE_MS; // until the user chooses another length
 
-/** The form. It is hidden, with its input, unless the point is free or has a car that may be the driver's. */
+/** The form. Its controls are hidden, with their input, unless the point is free or has a car that may be the driver's. */
 export function PlugInForm({ point }) {
   const [lengthMs, setLengthMs] = useState(allowedLength(CHARGE_MS, point.terms));
   const needs = useNeeds("charge", zoneOf(point));
@@ -51,13 +51,19 @@ export function PlugInForm({ point }) {
   const length = h(LengthSelect, { id: "charge-length", ms: lengthMs, terms: point.terms, onPick: setLengthMs });
   const button = actionButton([icon("plug"), t("point.start_now")], start, { disabled: isSending });
   const why = entry && !isSending && failure();
-  return h(
-    "form",
-    { class: "plug-in", hidden: !isOffered, onSubmit: (event) => event.preventDefault() }, // Enter starts no charge
+  const controls = h(
+    "div",
+    { class: "plug-in-controls", hidden: !isOffered },
     hasCar && h("p", {}, t("point.plugged")),
     h("div", { class: "fields" }, labelled(t("point.length"), length), button),
     isOffered && h(EndAndCost, { point, wishedMs: lengthMs, wantedWh: needs.wantedWh }),
     needs.fields(),
+  );
+  const hidden = !isOffered && !isSending && !why; // whoever has lost the point to another driver has to learn that
+  return h(
+    "form",
+    { class: "plug-in", hidden, onSubmit: (event) => event.preventDefault() }, // Enter starts no charge
+    controls,
     outcomeArea(isSending && h(Progress, { entry }), why && failureNote(why)),
   );
 }

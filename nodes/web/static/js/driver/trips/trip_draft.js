@@ -1,5 +1,6 @@
 // Draft of a trip: its stops in order, stored in the browser until the trip is reserved or discarded.
 
+import { onOutbox } from "../../core/outbox.js";
 import { now } from "../../core/server_time.js";
 import { redraw } from "../../core/store.js";
 import { keepOwn, recallOwn } from "../../core/user_data.js";
@@ -8,9 +9,25 @@ import { presentStart } from "../start_now.js";
 const STOPS_MAX = 20;
 const HOUR_MS = 3_600_000;
 
-let stops = recallOwn("trip", []).filter(
-  ({ point_id: id, startMs, endMs }) => typeof id === "string" && Number.isFinite(startMs) && Number.isFinite(endMs),
-);
+const isValid = ({ point_id: id, startMs, endMs }) =>
+  typeof id === "string" && Number.isFinite(startMs) && Number.isFinite(endMs);
+const storedStops = () => recallOwn("trip", []).filter(isValid);
+
+let stops = storedStops();
+
+// All tabs show one draft, so that none of them overwrites a stop that another has added.
+addEventListener("storage", () => {
+  if (JSON.stringify(storedStops()) === JSON.stringify(stops)) return;
+  stops = storedStops();
+  redraw();
+});
+
+// A trip may turn out to be reserved long after its press, also in another view or after a reload.
+onOutbox(({ kind, state, body }) => {
+  const isWanted = (stop, at) =>
+    stop.point_id === body.stops[at].point_id && (stop.isNow || stop.startMs === body.stops[at].start_ms);
+  if (kind === "trip" && state === "done" && stops.length === body.stops.length && stops.every(isWanted)) setStops([]);
+});
 
 /** Return the stops: `{point_id, startMs, endMs, isNow}`. A stop that changes becomes another object. */
 export const draftStops = () => stops;

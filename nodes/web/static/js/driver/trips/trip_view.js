@@ -43,7 +43,6 @@ export function TripPlanner() {
     const wanted = stops.map(({ point_id, startMs, endMs }) => ({ point_id, start_ms: startMs, end_ms: endMs }));
     const body = { driver_id: driver(), stops: wanted };
     const { state, problem } = await request.send({ kind: "trip", method: "POST", path: "/v1/trips", body });
-    if (state === "done") setStops([]);
     if (state === "refused") setRefusal({ stop: stops[problem.body.stop], problem });
   }
 

@@ -16,12 +16,15 @@ import { useNodes } from "./nodes.js";
 export function useCompany({ wanted = recallOwn("company", null), hasAll = true } = {}) {
   const [chosen, setChosen] = useState(wanted);
   const { own } = useNodes();
-  const names = [...new Set(own.map(({ id }) => companyOf(id)))];
+  // Only points tell a company's name, so a node without points counts as the responding node's company.
+  const isAtHome = (node) => !node.is_other_company;
+  const home = own.find((node) => isAtHome(node) && node.points > 0) ?? own[0]; // the responding node is listed first
+  const nameOf = (node) => companyOf(node.points === 0 && isAtHome(node) ? home.id : node.id);
+  const names = [...new Set(own.map(nameOf))];
   const hasChoice = names.length > 1;
   const isAll = !hasChoice || (hasAll && chosen === "");
-  const defaultName = () => companyOf((own.find(({ self }) => self) ?? own[0]).id);
-  const name = isAll ? "" : names.includes(chosen) ? chosen : defaultName();
-  const nodes = own.map(({ id }) => id).filter((id) => isAll || companyOf(id) === name);
+  const name = isAll ? "" : names.includes(chosen) ? chosen : nameOf(home);
+  const nodes = own.filter((node) => isAll || nameOf(node) === name).map(({ id }) => id);
 
   function onChange({ target }) {
     keepOwn("company", target.value);

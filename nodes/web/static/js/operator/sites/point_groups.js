@@ -63,5 +63,5 @@ async function reservationsAt(point, span) {
     items.push(...page.items);
     cursor = page.next_cursor;
   } while (cursor && items.at(-1).created_ms > earliestMs);
-  return items.filter((item) => item.start_ms < span.until_ms && item.end_ms > span.from_ms);
+  return items.filter((item) => item.start_ms < span.until_ms && (item.released_ms ?? item.end_ms) > span.from_ms);
 }
