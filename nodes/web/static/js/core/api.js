@@ -1,11 +1,21 @@
 // HTTP client for the nodes' API.
 
+import { t } from "./i18n.js";
 import { pageSetting } from "./page.js";
 import { syncClock } from "./server_time.js";
 import { toast } from "./toast.js";
 
 const TIMEOUT_MS = 8_000; // nodes themselves give up after 5 s
 const NO_RESPONSE = /:owner-(unreachable|timeout)$/;
+/** The refusals of a repeated request that say nothing about its earlier attempts. */
+const UNKNOWABLE = [
+  "outcome-lost",
+  "precondition-invalid", // a node of 0.16.0 can't settle
+  "not-found", // a node of 0.16.0 lacks the route
+  "idempotency-key-reused",
+  "forbidden",
+  "driver-blocked",
+];
 const ROOT = new URL(pageSetting("api") ?? "/", document.baseURI);
 
 /** Path below which the API is: `/`, or a longer one behind a proxy. */
@@ -40,6 +50,9 @@ export class Problem extends Error {
   }
 }
 
+/** Whether the `Problem` of a repeated or settled request leaves its outcome unknown for good. */
+export const isUnknowable = ({ kind }) => UNKNOWABLE.includes(kind);
+
 /** No response arrived, so it is unknown whether the request took effect. */
 export class Unreachable extends Error {
   retryAfterMs = null;
@@ -49,14 +62,16 @@ let onUnreachable = () => {};
 let onUnauthenticated = null;
 let onForbidden = () => {};
 let onMissing = (_node) => {};
-let onUnconfirmed = (_method, _path) => {};
+let onUnconfirmed = (_request) => {};
+let onConfirmed = (_request) => {};
 let onChangeSent = () => {};
 
 /**
  * Set the hooks: `onUnreachable` after a request without a response; `onUnauthenticated` after a 401, whose promise
  * resolves when the user has signed in; `onForbidden` after a 403; `onMissing` with each node that, according to a
- * response, doesn't respond; `onUnconfirmed` with a change that has no idempotency key, and whose outcome is unknown;
- * `onChangeSent` after every change, whatever its outcome.
+ * response, doesn't respond; `onUnconfirmed` with the `{method, path, body}` of a change that has no idempotency key, and
+ * whose outcome is unknown; `onConfirmed` with such a change that has succeeded; `onChangeSent` after every change,
+ * whatever its outcome.
  */
 export function install(hooks) {
   ({
@@ -65,6 +80,7 @@ export function install(hooks) {
     onForbidden = onForbidden,
     onMissing = onMissing,
     onUnconfirmed = onUnconfirmed,
+    onConfirmed = onConfirmed,
     onChangeSent = onChangeSent,
   } = hooks);
 }
@@ -81,14 +97,23 @@ export async function call(method, path, options = {}) {
   const { body, key, signsIn = true } = options;
   const isChange = method !== "GET" && signsIn && !path.includes("/preview") && !("preview" in (body ?? {}));
   try {
-    return await exchange(method, path, options);
+    const response = await exchange(method, path, options);
+    if (isChange && key === undefined) onConfirmed({ method, path, body });
+    if (isChange) warnIfUnchecked(response.headers);
+    return response;
   } catch (error) {
     const isOpen = error instanceof Unreachable || error.body?.outcome === "unknown";
-    if (isChange && isOpen && key === undefined) onUnconfirmed(method, path);
+    if (isChange && isOpen && key === undefined) onUnconfirmed({ method, path, body });
     throw error;
   } finally {
     if (isChange) onChangeSent();
   }
+}
+
+/** Say if an older node has made a change without comparing the version that the request names. */
+function warnIfUnchecked(headers) {
+  if (/\bif_(version|stop)\b/.test(headers.get("Recarga-Ignored-Parameters") ?? ""))
+    toast(t("changed.unchecked"), "bad");
 }
 
 async function exchange(

@@ -1,12 +1,11 @@
 // Texts for errors of the API.
 
-import { Problem, silenceOf } from "./api.js";
-import { endText } from "./booking_end.js";
+import { isUnknowable, Problem, silenceOf } from "./api.js";
+import { endText, isOver } from "./booking_end.js";
 import { duration, joinWords, moment, windowText } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
-import { foundEffects, hasTakenEffect } from "./outbox.js";
-import { zoneAt } from "./point_store.js";
-import { kindOf, placeOf, subjectOf } from "./request_kinds.js";
+import { nameOfPoint, zoneAt } from "./point_store.js";
+import { kindOf, placeOf, problemOf, subjectOf } from "./request_kinds.js";
 import { toast } from "./toast.js";
 
 /**
@@ -17,6 +16,7 @@ export function explain(error, zone, isChoosing = false) {
   if (!(error instanceof Problem)) return t("problem.unreachable");
   const { body, kind } = error;
   const isForOperator = location.hash.startsWith("#/operator");
+  if (["outcome-lost", "precondition-invalid"].includes(kind)) return t("outbox.unknown");
   if (kind === "owner-unreachable") {
     if (body.node && isForOperator)
       return t("absent.try_later", { why: missingText([{ node: body.node, reason: silenceOf(body) }]) });
@@ -46,28 +46,44 @@ export function explain(error, zone, isChoosing = false) {
 /** Return the latest error of a request of the outbox as a sentence. */
 export const explainProblem = (entry) => explain(entry.problem, zoneAt(placeOf(entry)), kindOf(entry).choosesPoint);
 
-/** Return the outcome of a request of the outbox that is done. */
-export function explainDone(entry) {
+/** Return what is known about the outcome of a request of the outbox that is no longer open. */
+export function explainOutcome(entry) {
+  const { state, kind, problem } = entry;
+  if (state === "done") return explainDone(entry);
+  if (state === "refused") return explainProblem(entry);
+  if (state === "unsent") return joinWords([problem && !entry.isLate && explainProblem(entry), t("outbox.unsent")]);
+  const maybe = t(`outbox.maybe.${subjectOf(entry)}`);
+  return state === "unknown" && kind !== "other" ? `${maybe} ${t("outbox.unknown")}` : maybe;
+}
+
+function explainDone(entry) {
   const { kind, answer } = entry;
-  if (kind === "cancel_trip") return t(answer.status === "CANCELED" ? "trip.canceled" : "trip.cancel_later");
-  if (answer?.status === "WAITING") return t("outbox.in_line");
-  return (kindOf(entry).readAgain && endText(answer)) || t("outbox.done");
+  if (kind === "cancel_trip") return explainTripCancellation(answer);
+  if (answer.items) return explainItems(answer.items);
+  const ending = kindOf(entry).readAgain && endText(answer);
+  if (ending) return ending;
+  if (kind === "rebook") return t("outbox.rebooked");
+  if (answer.status === "WAITING") return t("outbox.in_line");
+  return t(`outbox.done.${subjectOf(entry)}`, { name: (answer.stops ?? [answer]).map(placeName).join(", ") });
 }
 
-/** Return why a request of the outbox isn't done: it was refused, or it was stopped without a response. */
-export function explainFailure(entry) {
-  if (entry.state === "refused") return explainProblem(entry);
-  if (entry.state === "unconfirmed") return explainUnconfirmed(entry);
-  const effect = tOrNull(`outbox.unsent.${entry.kind}`) ?? t("outbox.unsent");
-  return joinWords([entry.problem && explainProblem(entry), effect]);
+const placeName = ({ point_id: id }) => nameOfPoint(id);
+
+/** Return for how many of several bookings a request has taken effect. */
+function explainItems(items) {
+  const problems = items.map(problemOf);
+  const counts = { done: problems.filter((problem) => problem === null).length, all: items.length };
+  const hasUnknown = problems.some((problem) => problem && isUnknowable(problem));
+  return joinWords([t("outbox.items", counts), hasUnknown && t("outbox.items_unknown")]);
 }
 
-/** Return what is known about the outcome of a request without a response. */
-export function explainUnconfirmed(request) {
-  const subject = subjectOf(request);
-  if (!foundEffects.has(request.key)) return t(`outbox.maybe.${subject}`);
-  if (!hasTakenEffect(request)) return t(`outbox.none.${subject}`);
-  return t(subject === "charge" ? "outbox.found.charge" : "outbox.found.change");
+/** Return that a trip is cancelled, or else why each remaining stop isn't. */
+function explainTripCancellation({ status, stops }) {
+  const remaining = stops.filter((stop) => !isOver(stop));
+  if (remaining.length === 0) return t("trip.canceled");
+  const usualOutcome = status === "CANCELED" ? "KEPT" : "PENDING"; // a coordinator of 0.16.0 names no outcomes
+  const line = (stop) => `${placeName(stop)}: ${t(`trip.stop.${stop.cancellation ?? usualOutcome}`)}`;
+  return joinWords([t("trip.not_canceled"), ...remaining.map(line)]);
 }
 
 /**

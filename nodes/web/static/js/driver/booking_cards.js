@@ -6,16 +6,18 @@ import { useBookedLine } from "../core/estimate.js";
 import { day, joinFacts, moment, windowText } from "../core/format.js";
 import { t } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
+import { changeOf } from "../core/if_unchanged.js";
 import { whyOut } from "../core/point_facts.js";
 import { nameOfPoint, points, zoneAt } from "../core/point_store.js";
-import { explainDone } from "../core/problems.js";
-import { cancellationOf, tripCancellations } from "../core/request_kinds.js";
+import { explainOutcome } from "../core/problems.js";
+import { cancellationOf, cancellationOfTrip } from "../core/request_kinds.js";
 import { now } from "../core/server_time.js";
 import { toast } from "../core/toast.js";
+import { inform } from "../core/ui/dialog.js";
 import { buttonLink, buttonRow, caption, cardBody, linkTo, smallText } from "../core/ui/elements.js";
 import { useClock } from "../core/ui/hooks.js";
 import { icon, warningNote } from "../core/ui/icons.js";
-import { areBookingsComplete } from "./bookings.js";
+import { areBookingsComplete, unavailableNodes } from "./bookings.js";
 import { moveButton } from "./move_dialog.js";
 import { needsText } from "./needs_fields.js";
 import { isAffected } from "./notices.js";
@@ -65,32 +67,47 @@ function EntryCard({ booking }) {
 }
 
 /**
- * Return `{id, stops}` of the trips that have a stop ahead, soonest first. Only the reservations are needed for that, so a
- * stop is listed also while its trip's coordinator is down.
+ * Return the trips that have a stop ahead, soonest first. The owners' `reservations` have the
+ * stops, and the coordinators' `trips` have each stop's `cancellation`. Either stands in for the other while a node is down.
  */
-export function groupTrips(reservations) {
-  const stops = reservations
-    .filter((item) => item.trip_id && item.reason !== "relocated")
+export function groupTrips(reservations, trips) {
+  const listed = new Map(trips.flatMap(({ stops }) => stops).map((stop) => [stop.id, stop]));
+  const isOwnerDown = ({ id }) => unavailableNodes().includes(id.split(".")[0]);
+  const unread = [...listed.values()].filter((stop) => isOwnerDown(stop) && stop.end_ms > now());
+  const read = reservations.filter((item) => item.trip_id && item.reason !== "relocated");
+  const stops = [...read, ...unread.filter((stop) => !read.some(({ id }) => id === stop.id))]
+    .map((stop) => ({ ...stop, cancellation: listed.get(stop.id)?.cancellation }))
     .sort((a, b) => a.start_ms - b.start_ms);
   const ids = new Set(stops.filter((stop) => !isOver(stop)).map((stop) => stop.trip_id));
-  return [...ids].map((id) => ({ id, stops: stops.filter((stop) => stop.trip_id === id) }));
+  return [...ids].map((id) => ({
+    ...trips.find((trip) => trip.id === id),
+    id,
+    stops: stops.filter((stop) => stop.trip_id === id),
+  }));
 }
 
-export function TripCard({ trip }) {
+/** The card of a trip. It can be cancelled once its coordinator `isAsked` for the trip's version. */
+export function TripCard({ trip, isAsked }) {
   const cancel = useRequestButton(t("trip.cancel"), {
-    request: () => tripCancellations(trip),
-    question: () => [t("trip.cancel_ask"), t("trip.cancel"), t("trip.cancel_no")],
-    onDone: (entry) => toast(explainDone(entry)),
+    request: () => cancellationOfTrip(trip),
+    question: () => [t("trip.cancel_ask"), t("trip.cancel"), t("trip.cancel_no"), keptWarning(trip.stops)],
+    onDone: (entry) => (entry.answer.stops.every(isOver) ? toast : inform)(explainOutcome(entry)),
   });
-  const awaitsNode = cancel.entry?.answer?.status === "CONFIRMED" && !areBookingsComplete();
+  const isOffered = trip.stops.some((stop) => mayCancel(stop) && stop.cancellation !== "PENDING");
   const lines = trip.stops.map((stop) => h(StopLine, { key: stop.id, stop }));
   const content = cardBody(
     h("h3", {}, tripTitle(trip.stops)),
     h("ol", { class: "stop-lines" }, lines),
-    awaitsNode ? warningNote(t("trip.cancel_later")) : buttonRow(cancel.button),
+    isAsked && isOffered && trip.status !== "CANCELED" && buttonRow(cancel.button),
     cancel.outcome,
   );
   return h("li", { class: "card trip" }, content);
+}
+
+/** Return the warning about the stops that can't be cancelled any more, if there are any. */
+function keptWarning(stops) {
+  const names = stops.filter((stop) => !isOver(stop) && !mayCancel(stop)).map((stop) => nameOfPoint(stop.point_id));
+  return names.length > 0 && warningNote(h("p", {}, t("trip.will_keep", { names: names.join(", ") })));
 }
 
 /** Return a trip's title. The stops are counted only if no node's bookings are missing. */
@@ -105,14 +122,16 @@ function StopLine({ stop }) {
   const price = useBookedLine(stop);
   const { warning, buttons, outcomes } = useControls(stop);
   const isReserved = stop.status === "RESERVED";
+  const isLeaving = stop.cancellation === "PENDING";
   const facts = joinFacts([wantedTime(stop), addressOf(stop), price, !isReserved && t(`reservation.${stop.status}`)]);
   return h(
     "li",
     { class: "stop-line", "data-key": stop.id },
     h("span", { class: "what" }, pointLink(stop), caption(facts)),
-    isReserved && smallText(startHint(stop)),
+    isReserved && stop.cancellation && warningNote(h("p", {}, t(`trip.stop.${stop.cancellation}`))),
+    isReserved && !isLeaving && smallText(startHint(stop)),
     warning,
-    h("span", { class: "buttons" }, buttons),
+    stop.version && !isLeaving && h("span", { class: "buttons" }, buttons),
     outcomes,
   );
 }
@@ -134,7 +153,7 @@ function useControls(reservation) {
   const buttons = [
     mayStart(reservation) && start.button,
     isReserved && !isAffected(reservation) && moveButton("mine.move", reservation),
-    isReserved && now() <= (reservation.cancel_until_ms ?? Infinity) && cancel.button,
+    mayCancel(reservation) && cancel.button,
   ];
   const outage = isAffected(reservation) && outageAdvice(reservation);
   return {
@@ -144,12 +163,14 @@ function useControls(reservation) {
   };
 }
 
-const startOf = ({ id }) => ({
+const startOf = (reservation) => ({
   kind: "start",
   method: "POST",
-  path: `/v1/reservations/${id}/start`,
+  ...changeOf(reservation, "/start"),
   body: { driver_id: driver() },
 });
+
+const mayCancel = (item) => item.status === "RESERVED" && now() <= (item.cancel_until_ms ?? Infinity);
 
 const cancelQuestion = ({ point_id: id, start_ms: startMs, end_ms: endMs }) =>
   t("mine.cancel_ask", { name: nameOfPoint(id), when: windowText(startMs, endMs, zoneAt(id)) });

@@ -11,7 +11,7 @@ import { alternative } from "../core/problems.js";
 import { now } from "../core/server_time.js";
 import { linkTo, primaryButton } from "../core/ui/elements.js";
 import { icon, warningNote } from "../core/ui/icons.js";
-import { bookingOf, failureText, Progress, useRequest } from "../core/ui/progress.js";
+import { failureText, Progress, useRequest } from "../core/ui/progress.js";
 import { zoneOf } from "../core/zones.js";
 import { asStored } from "./bookings.js";
 import { acceptsAnyPoint, otherPrices } from "./dearer_points.js";
@@ -103,11 +103,11 @@ export function BookingOutcome({ point, reserving, ...ways }) {
   const { entry, isSending, again } = reserving;
   if (isSending) return h(Progress, { entry });
   if (entry.state === "refused") return h(Refusal, { point, entry, ...ways });
-  return bookingOf(entry) ? h(Confirmation, { point, entry }) : failureNote(failureText(entry, again));
+  return entry.state === "done" ? h(Confirmation, { point, entry }) : failureNote(failureText(entry, again));
 }
 
 function Confirmation({ point, entry }) {
-  const booking = asStored(bookingOf(entry));
+  const booking = asStored(entry.answer);
   const ending = endText(booking);
   const text = h("p", {}, ending || confirmationText(booking, point, entry), " ", linkTo("#/mine", t("booking.see")));
   const isLost = ending !== "" && booking.status !== "BOOKED";

@@ -124,7 +124,7 @@ function takeAnswer({ kind, state, answer, before }) {
   if (state !== "done") return;
   if (SESSION_REQUESTS.includes(kind)) insert("sessions", answer);
   if (RESERVATION_REQUESTS.includes(kind)) insert("position" in answer ? "waiting" : "reservations", answer);
-  if (kind === "move" && answer.id !== before.id)
+  if (kind === "move" && before && answer.id !== before.id)
     insert("reservations", { ...before, status: "CANCELED", reason: "relocated" });
   announce();
   schedule(0);

@@ -8,7 +8,7 @@ import { driver, identity, promptForName } from "../core/identity.js";
 import { companyOf, nameOfPoint } from "../core/point_store.js";
 import { now } from "../core/server_time.js";
 import { actionButton, buttonLink, buttonRow, linkTo, softText } from "../core/ui/elements.js";
-import { useRead } from "../core/ui/hooks.js";
+import { useGet, useOnChange, useRead } from "../core/ui/hooks.js";
 import { emptyState } from "../core/ui/icons.js";
 import { bookingCard, groupTrips, TripCard } from "./booking_cards.js";
 import { areBookingsComplete, bookings, refreshBookings, unavailableNodes, waitingEntries } from "./bookings.js";
@@ -19,6 +19,7 @@ import { askForDaysOff } from "./series_dialogs.js";
 import { SessionCard } from "./session_card.js";
 import { beginning } from "./waiting.js";
 
+const TRIPS_MAX = 100;
 const STOP_NOTE_MS = 86_400_000; // later an unconfirmed stop is only marked in the history
 
 export function BookingsPage() {
@@ -28,7 +29,7 @@ export function BookingsPage() {
     if (needsName) promptForName();
   }, [identity.isRead]);
 
-  const sections = [chargingSection(), upcomingSection(), tripsSection(), historySection(useHistory())];
+  const sections = [chargingSection(), upcomingSection(), tripsSection(useTrips()), historySection(useHistory())];
   const isEmpty = areBookingsComplete() && !sections.some(Boolean);
   return h(
     "div",
@@ -78,8 +79,18 @@ function upcomingSection() {
   );
 }
 
-function tripsSection() {
-  const cards = groupTrips(bookings("reservations")).map((trip) => h(TripCard, { key: trip.id, trip }));
+/** As `useGet`, for the driver's trips. They are read again when one of their stops changes, and only then needed. */
+function useTrips() {
+  const stops = bookings("reservations").filter((item) => item.trip_id);
+  const mayHaveTrips = stops.length > 0 || unavailableNodes().length > 0;
+  const trips = useGet(mayHaveTrips && "/v1/trips", { driver_id: driver(), limit: TRIPS_MAX });
+  useOnChange(stops.map(({ id, version }) => `${id} ${version}`).join(), trips.refresh);
+  return trips;
+}
+
+function tripsSection({ data, state }) {
+  const card = (trip) => h(TripCard, { key: trip.id, trip, isAsked: state !== "loading" });
+  const cards = groupTrips(bookings("reservations"), data?.items ?? []).map(card);
   return cards.length > 0 && section("trips", h("ul", { class: "cards" }, cards));
 }
 

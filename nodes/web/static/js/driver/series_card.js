@@ -8,8 +8,8 @@ import { now } from "../core/server_time.js";
 import { actionButton, buttonRow, cardBody, outcomeArea, smallText } from "../core/ui/elements.js";
 import { Progress, useRequest } from "../core/ui/progress.js";
 import { bookingCard } from "./booking_cards.js";
+import { cancelSeveral, showResults } from "./cancel_several.js";
 import { isAffected } from "./notices.js";
-import { cancelSeries } from "./series_dialogs.js";
 import { placeName, pointOf, zoneOfBooking } from "./waiting.js";
 
 const SERIES_DAYS_MIN = 3; // two bookings at the same hours are often a coincidence
@@ -55,12 +55,13 @@ export function SeriesCard({ days }) {
   const waiting = days.filter(({ status }) => status === "WAITING").length;
   const next = days.filter((booking) => booking === first || needsAttention(booking));
   const further = days.filter((booking) => !next.includes(booking));
+  const cancel = async () => showResults(t("series.cancel"), await cancelSeveral(days, send));
   const content = cardBody(
     h("h3", {}, `${place} · ${hoursOf(first)}`),
     smallText(t("series.extent", { day: lastDay, booked: days.length - waiting, waiting })),
     h("ul", { class: "cards" }, next.map(bookingCard)),
     further.length > 0 && h(FurtherDays, { days: further }),
-    buttonRow(actionButton(t("series.cancel"), () => cancelSeries(days, send))),
+    buttonRow(actionButton(t("series.cancel"), cancel)),
     outcomeArea(isSending && h(Progress, { entry })),
   );
   return h("li", { class: "card series" }, content);

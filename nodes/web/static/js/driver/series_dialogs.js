@@ -2,23 +2,20 @@
 
 import { h } from "preact";
 import { useMemo } from "preact/hooks";
-import { Problem } from "../core/api.js";
 import { endText, isOver } from "../core/booking_end.js";
 import { capital, day, joinWords, time, weekday } from "../core/format.js";
 import { t } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
-import { isOutdated } from "../core/if_unchanged.js";
-import { explainFailure } from "../core/problems.js";
-import { cancellationOf } from "../core/request_kinds.js";
+import { problemOf } from "../core/request_kinds.js";
 import { now } from "../core/server_time.js";
-import { confirm, FormDialog, inform, openDialog } from "../core/ui/dialog.js";
-import { actionButton, errorText, labelled, outcomeArea, smallText, stack } from "../core/ui/elements.js";
+import { FormDialog, inform, openDialog } from "../core/ui/dialog.js";
+import { actionButton, errorText, labelled, outcomeArea, smallText } from "../core/ui/elements.js";
 import { Field, FormError, flawText, needed, useField, useForm } from "../core/ui/form.js";
-import { changeNote, changeText, readPresent } from "../core/ui/present_booking.js";
 import { Progress, progressOrFailure, useRequest } from "../core/ui/progress.js";
 import { midnight, zoneOf } from "../core/zones.js";
 import { areBookingsComplete, bookings, refreshBookings } from "./bookings.js";
 import { dateText } from "./calendar.js";
+import { cancelSeveral, dayLine, dayList, showResults } from "./cancel_several.js";
 import { explainRefusal } from "./own_booking.js";
 import { beginning, placeName, positionText, wantedTime, zoneOfBooking } from "./waiting.js";
 
@@ -28,10 +25,6 @@ const DAYS_MAX = 100; // the nodes' limit
 const FURTHER_DAYS = 27; // four weeks in all, until the user chooses another last day
 
 const dateField = (form, name, id, label, check) => h(Field, { form, name, id, label, check, type: "date" });
-
-const dayLine = (title, text, kind) => h("li", { class: kind }, h("strong", {}, title), text);
-
-const dayList = (lines) => h("ul", { class: "day-list", tabindex: 0 }, lines);
 
 /**
  * Ask for weekdays and a last day, reserve the window on each, and show the results. `members`: the request's place and
@@ -153,7 +146,7 @@ function resultLine(item, pointId) {
   const { day: date, status, body } = item;
   if (status >= 300) {
     const title = capital(day(new Date(`${date}T12:00`).getTime()));
-    return dayLine(title, explainRefusal(new Problem(status, body), pointId), "refused");
+    return dayLine(title, explainRefusal(problemOf(item), pointId), "refused");
   }
   const standing = () => (status === 201 ? t("repeat.booked", { name: placeName(body) }) : positionText(body));
   return dayLine(wantedTime(body), endText(body) || standing(), resultOf(item));
@@ -161,11 +154,6 @@ function resultLine(item, pointId) {
 
 /** Ask for a range of days, cancel the reservations and entries that begin in it, and show the results. */
 export const askForDaysOff = async () => showResults(t("days_off.title"), await openDialog(DaysOffDialog));
-
-/** Ask whether to cancel all days of a series, cancel them by `send` of `useRequest`, and show the results. */
-export const cancelSeries = async (days, send) => showResults(t("series.cancel"), await cancelAll(days, send));
-
-const showResults = (title, lines) => lines && inform(title, dayList(lines));
 
 function DaysOffDialog() {
   const form = useForm("days-off");
@@ -175,7 +163,8 @@ function DaysOffDialog() {
     if (values === null) return null;
     await refreshBookings();
     const chosen = cancellableBetween(values.first, values.last);
-    return chosen.length === 0 ? form.fail(t("days_off.none")) : cancelAll(chosen, send);
+    const gap = !areBookingsComplete() && t("days_off.incomplete");
+    return chosen.length === 0 ? form.fail(gap || t("days_off.none")) : cancelSeveral(chosen, send, { gap });
   }
   return h(
     FormDialog,
@@ -186,30 +175,6 @@ function DaysOffDialog() {
     h(FormError, { form }),
     outcomeArea(isSending && h(Progress, { entry })),
   );
-}
-
-/**
- * Cancel reservations and entries after a question, which is asked again, with a `note`, for those that have changed.
- * Resolves to a line for each result, or to null if the user declines.
- */
-async function cancelAll(chosen, send, note = null) {
-  const lineOf = (item, text, kind = null) => dayLine(wantedTime(item), text, kind);
-  const list = dayList(chosen.map((item) => lineOf(item, placeName(item))));
-  if (!(await confirm(t("days_off.ask"), t("days_off.yes"), t("days_off.no"), stack(note, list)))) return null;
-  const lines = [];
-  const changed = [];
-  const pressedMs = Date.now();
-  for (const item of chosen) {
-    const entry = await send({ ...cancellationOf(item), pressedMs });
-    const present = isOutdated(entry.problem) ? await readPresent(item).catch(() => null) : null;
-    if (entry.state === "done") lines.push(lineOf(item, t("reservation.CANCELED")));
-    else if (present?.status === item.status) changed.push(present);
-    else lines.push(lineOf(item, present ? changeText(item, present) : explainFailure(entry), "refused"));
-    if (!["done", "refused"].includes(entry.state)) break;
-  }
-  if (changed.length === 0) return lines;
-  const kept = changed.map((item) => lineOf(item, t("move.kept"), "refused"));
-  return [...lines, ...((await cancelAll(changed, send, changeNote(t("changed.some")))) ?? kept)];
 }
 
 /** Return the reservations and entries that begin between two dates. Stops of trips are left out. */

@@ -7,6 +7,7 @@ import { useBookedLine } from "../core/estimate.js";
 import { ago, clock, countdown, energy, money, power, rate } from "../core/format.js";
 import { t } from "../core/i18n.js";
 import { driver, identity } from "../core/identity.js";
+import { ifVersion } from "../core/if_unchanged.js";
 import { nameOfPoint, zoneAt } from "../core/point_store.js";
 import { presentValues } from "../core/readings.js";
 import { now } from "../core/server_time.js";
@@ -40,7 +41,7 @@ export function SessionCard({ session }) {
   const details = useGet(`/v1/sessions/${session.id}`, {}, session.tariff_id ? COST_MS : LIMIT_MS);
   useOnChange(session.tariff_id && String(session.witness), details.refresh);
   const priced = String(details.data?.witness) === String(session.witness) ? details.data : session;
-  const { readingForm, stop } = useMeter(session);
+  const { readingForm, stop } = useMeter(session, reservation);
   const content = cardBody(
     h("h3", {}, linkTo(`#/point/${session.point_id}`, name)),
     h(Figures, { session, costMinor: priced.cost_minor, endMs: reservation?.end_ms }),
@@ -106,7 +107,7 @@ function meteredText(session) {
 }
 
 /** Return the form in which the driver reports a meter reading, and the button `stop`, which sends a typed reading too. */
-function useMeter(session) {
+function useMeter(session, reservation) {
   const [typed, setTyped] = useState("");
   const [isInvalid, setInvalid] = useState(false);
   const requestOf = (kind, more = {}) => ({
@@ -123,13 +124,21 @@ function useMeter(session) {
     return flaw ?? requestOf(kind, { energy_wh: value });
   }
 
+  /** Each reading changes a session, so a stop names the version of the session's reservation. */
+  function stopRequest(seen = reservation ?? { id: session.reservation_id, status: "ACTIVE" }) {
+    const request = typed.trim() === "" ? requestOf("stop") : withReading("stop");
+    return typeof request === "string"
+      ? request
+      : { ...request, path: ifVersion(request.path, seen.version), before: seen };
+  }
+
   const report = useRequestButton(t("charge.report"), {
     request: () => withReading("meter"),
     onDone: () => setTyped(""),
   });
   const stop = useRequestButton(t("charge.stop"), {
     look: "danger",
-    request: () => (typed.trim() === "" ? requestOf("stop") : withReading("stop")),
+    request: stopRequest,
     question: () => [t("charge.stop_ask"), t("charge.stop"), t("charge.stop_no")],
   });
   const input = h("input", {

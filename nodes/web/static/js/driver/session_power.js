@@ -6,6 +6,7 @@ import { get } from "../core/api.js";
 import { moment, power } from "../core/format.js";
 import { t, tOrNull } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
+import { ifVersion } from "../core/if_unchanged.js";
 import { zoneAt } from "../core/point_store.js";
 import { toast } from "../core/toast.js";
 import { buttonRow, smallText } from "../core/ui/elements.js";
@@ -46,7 +47,12 @@ function NeedsForm({ session, zone }) {
     const stated = needs.read();
     if (stated === null) return t("needs.wrong");
     const body = { driver_id: driver(), ...stated };
-    return { kind: "needs", method: "PUT", path: `/v1/sessions/${session.id}/needs`, body };
+    return {
+      kind: "needs",
+      method: "PUT",
+      path: ifVersion(`/v1/sessions/${session.id}/needs`, session.needs_version),
+      body,
+    };
   }
   const save = useRequestButton(t("save"), { request, onDone: () => toast(t("needs.saved")) });
   const onKeyDown = ({ key, target }) => key === "Enter" && target.matches("input") && save.press();

@@ -21,5 +21,5 @@ export const presentStart = ({ startMs, isNow }) => (isNow ? Math.max(startMs, n
  */
 export function useMovingStart({ entry, isSending }) {
   useClock(CLOCK_MS);
-  return !isSending && entry?.state !== "unconfirmed";
+  return !isSending && !["unconfirmed", "unknown"].includes(entry?.state);
 }

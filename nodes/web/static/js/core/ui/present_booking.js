@@ -38,13 +38,13 @@ export const changeNote = (text) => warningNote(h("p", {}, text), { role: "alert
 
 /**
  * Read the booking `seen` again, and resolve to `ask(present, note)`, where `note` is an element that shows the change.
- * If the booking has another status, the question no longer applies: the user is only told, and the result is null.
+ * Without `ask`, or if the booking has another status, the user is only told, and the result is null.
  */
 export async function askAgain(seen, ask) {
   const present = await readPresent(seen).catch(toastError);
   if (!present) return null;
   const text = changeText(seen, present);
-  if (present.status === seen.status) return ask(present, changeNote(text));
+  if (ask && present.status === seen.status) return ask(present, changeNote(text));
   await inform(text);
   return null;
 }

@@ -5,8 +5,8 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { brief } from "../format.js";
 import { t } from "../i18n.js";
 import { onIdentity } from "../identity.js";
-import { foundEffects, hasTakenEffect, isOpen, stop, submit } from "../outbox.js";
-import { explainDone, explainFailure, explainProblem } from "../problems.js";
+import { isOpen, stop, submit } from "../outbox.js";
+import { explainOutcome, explainProblem } from "../problems.js";
 import { useDialog } from "./dialog.js";
 import { actionButton, linkButton } from "./elements.js";
 import { useClock } from "./hooks.js";
@@ -73,21 +73,25 @@ function stopOnEdit(progress, entry) {
 /** Whether an entry of `useRequest` has ended without being done in time. */
 export const hasFailed = (entry) => entry !== null && !isOpen(entry) && (entry.state !== "done" || entry.isLate);
 
-/** Return the booking that a finished request has made: its response, or what was found without one. May be undefined. */
-export const bookingOf = (entry) => (entry.state === "done" ? entry.answer : foundEffects.get(entry.key)?.[0]);
-
 /**
  * Return an inline element that says why a request isn't done, or that it has taken effect after all. For a stopped
  * request it offers "Try again", which calls `again` or else submits the form.
  */
 export function failureText(entry, again = ({ target }) => target.form.requestSubmit()) {
-  const mayRepeat = ["unsent", "unconfirmed"].includes(entry.state) && !entry.isEdited && !hasTakenEffect(entry);
-  const text = entry.state === "done" ? explainDone(entry) : explainFailure(entry);
-  return h("span", { class: "failure" }, text, mayRepeat && actionButton(t("outbox.try_again"), again));
+  const mayRepeat = !["done", "refused"].includes(entry.state) && !entry.isEdited;
+  return h(
+    "span",
+    { class: "failure" },
+    explainOutcome(entry),
+    mayRepeat && actionButton(t("outbox.try_again"), again),
+  );
 }
 
 /** Return what belongs in the `outcomeArea` beside a request's button: its progress, or its failure. */
 export function progressOrFailure(entry, again) {
   if (isOpen(entry)) return h(Progress, { entry });
-  return hasFailed(entry) && h("p", { class: "error", role: "alert" }, failureText(entry, again));
+  return (
+    hasFailed(entry) &&
+    h("p", { class: entry.state === "done" ? null : "error", role: "alert" }, failureText(entry, again))
+  );
 }

@@ -7,11 +7,13 @@ import { useEstimateText } from "../../core/estimate.js";
 import { moment } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { driver, mayUse, promptForName } from "../../core/identity.js";
+import { ifVersion, isOutdated } from "../../core/if_unchanged.js";
 import { now } from "../../core/server_time.js";
 import { actionButton, labelled, outcomeArea, smallText } from "../../core/ui/elements.js";
 import { icon } from "../../core/ui/icons.js";
 import { failureText, hasFailed, Progress, useRequest } from "../../core/ui/progress.js";
 import { zoneOf } from "../../core/zones.js";
+import { bookings, refreshBookings } from "../bookings.js";
 import { allowedLength, LengthSelect } from "../length_select.js";
 import { useNeeds } from "../needs_fields.js";
 import { explainRefusal } from "../own_booking.js";
@@ -31,19 +33,22 @@ export function PlugInForm({ point }) {
   async function start() {
     const stated = needs.read();
     if (stated === null) return;
-    if (driver() === "") await promptForName(t("point.start_now"));
+    if (driver() === "") await promptForName(t("point.start_now")).then(refreshBookings);
     if (driver() === "") return;
+    const own = dueReservation(point);
     const body = { driver_id: driver(), duration_s: lengthMs / 1000, ...stated };
-    const { state, answer } = await send({
+    const { state, answer, problem } = await send({
       kind: "plug_in",
       method: "POST",
-      path: `/v1/points/${point.id}/start`,
+      path: ifVersion(`/v1/points/${point.id}/start`, own?.version),
       body,
     });
     if (state === "done" && !isOver(answer)) location.hash = "#/mine";
+    if (isOutdated(problem)) refreshBookings();
   }
 
   function failure() {
+    if (isOutdated(entry.problem)) return t("point.booking_changed");
     if (entry.state === "refused") return explainRefusal(entry.problem, point.id);
     return hasFailed(entry) ? failureText(entry, start) : endText(entry.answer);
   }
@@ -66,6 +71,12 @@ export function PlugInForm({ point }) {
     controls,
     outcomeArea(isSending && h(Progress, { entry }), why && failureNote(why)),
   );
+}
+
+/** Return the driver's reservation that a charge would use if it began now, or undefined. */
+function dueReservation({ id, terms }) {
+  const isDue = (item) => item.status === "RESERVED" && item.start_ms - terms.early_start_s * 1000 <= now();
+  return bookings("reservations").findLast((item) => item.point_id === id && isDue(item));
 }
 
 /** When a charge that begins now would end, at the latest with the next reservation, and what it would cost. */

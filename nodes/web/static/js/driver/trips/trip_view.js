@@ -13,7 +13,7 @@ import { confirm } from "../../core/ui/dialog.js";
 import { actionButton, insteadOfDefault, linkTo, outcomeArea, softText } from "../../core/ui/elements.js";
 import { useOnChange } from "../../core/ui/hooks.js";
 import { emptyState, icon, warningNote } from "../../core/ui/icons.js";
-import { bookingOf, failureText, Progress, useRequest } from "../../core/ui/progress.js";
+import { failureText, Progress, useRequest } from "../../core/ui/progress.js";
 import { asStored } from "../bookings.js";
 import { useDriverName } from "../driver_name.js";
 import { failureNote } from "../request_buttons.js";
@@ -98,8 +98,7 @@ function Total({ stops }) {
 
 function Outcome({ entry, isSending }) {
   if (isSending) return h(Progress, { entry });
-  const trip = bookingOf(entry);
-  if (trip) return h(Confirmation, { stops: trip.stops.map(asStored) });
+  if (entry.state === "done") return h(Confirmation, { stops: entry.answer.stops.map(asStored) });
   const at = entry.state === "refused" ? entry.problem.body.stop : null;
   const refusedStop = entry.body.stops[at];
   if (refusedStop === undefined) return failureNote(failureText(entry));

@@ -2,12 +2,14 @@
 
 import { h } from "preact";
 import { useRef } from "preact/hooks";
-import { call, get } from "../../core/api.js";
+import { get } from "../../core/api.js";
 import { readTariff } from "../../core/estimate.js";
 import { energy } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
+import { submit } from "../../core/outbox.js";
 import { nameOfPoint, refreshPoint } from "../../core/point_store.js";
-import { toastError } from "../../core/problems.js";
+import { explainOutcome, toastError } from "../../core/problems.js";
 import { refreshResponses } from "../../core/responses.js";
 import { toast } from "../../core/toast.js";
 import { confirm } from "../../core/ui/dialog.js";
@@ -27,13 +29,16 @@ async function stopCharge(sessionId) {
     energy: energy(session.energy_wh),
   };
   if (session.status === "ACTIVE") {
+    const { version } = await get(`/v1/reservations/${session.reservation_id}`); // each reading changes the session
     const link = await linkOf(session);
     const effect = h("p", { class: link === "offline" ? "note bad" : "soft" }, t(`stop.${link}`, values));
     const fee = link === "online" && (await hasIdleFee(session)) && softText(t("stop.idle_fee"));
     if (!(await confirm(t("stop.ask", values), t("stop.button"), t("stop.no"), stack(effect, fee)))) return;
-    const { data: stopped } = await call("POST", `${path}/stop?by=operator`, { body: {} });
-    if (link === "offline") toast(t("stop.done_offline", values));
-    else tellEnd(await afterConfirmation(stopped), "stop.done", values);
+    const request = { kind: "stop", method: "POST", path: ifVersion(`${path}/stop?by=operator`, version), body: {} };
+    const entry = await submit(request).finished;
+    if (entry.state !== "done") toast(explainOutcome(entry), "bad");
+    else if (link === "offline") toast(t("stop.done_offline", values));
+    else tellEnd(await afterConfirmation(entry.answer), "stop.done", values);
   } else tellEnd(session, "stop.over", values);
   refreshPoint(session.point_id).catch(() => {}); // events bring it, too
   await refreshResponses();

@@ -4,23 +4,21 @@ import { h } from "preact";
 import { get, joinPages } from "../../core/api.js";
 import { capital, windowText } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { callIfUnchanged, isOutdated, pathOf } from "../../core/if_unchanged.js";
-import { nameOfPoint, points } from "../../core/point_store.js";
-import { silenceText, toastError } from "../../core/problems.js";
+import { submit } from "../../core/outbox.js";
+import { nameOfPoint } from "../../core/point_store.js";
+import { silenceText } from "../../core/problems.js";
 import { DataTable, tableColumn } from "../../core/ui/data_table.js";
-import { confirm, inform } from "../../core/ui/dialog.js";
-import { actionButton, stack } from "../../core/ui/elements.js";
+import { actionButton } from "../../core/ui/elements.js";
 import { useRead } from "../../core/ui/hooks.js";
 import { Section, statusNote } from "../../core/ui/page_parts.js";
-import { changeNote } from "../../core/ui/present_booking.js";
 import { zoneOf } from "../../core/zones.js";
+import { cancelSeveral, showResults } from "../../driver/cancel_several.js";
+import { pointOf } from "../../driver/waiting.js";
 
 const MOST = 500;
 const POLL_MS = 5_000;
 
 const isWaiting = ({ status }) => status === "WAITING";
-const pointOf = ({ point_id, site_id }) =>
-  point_id ? points.get(point_id) : points.all().find((point) => point.site_id === site_id);
 
 function placeOf(booking) {
   const name = booking.point_id ? nameOfPoint(booking.point_id) : (pointOf(booking)?.site_name ?? booking.site_id);
@@ -51,27 +49,16 @@ export function DriverBookings({ name }) {
     columns: [tableColumn("drivers.booked_time", timeOf), tableColumn("operator.point", placeOf)],
     empty: t("ahead.none"),
   });
-  const cancel = actionButton(t("drivers.cancel_all"), () => cancelAll(name, bookings).catch(toastError));
+  async function cancelAll() {
+    const { missing } = reading.data;
+    const lines = await cancelSeveral(bookings, (request) => submit(request).finished, {
+      question: t("drivers.cancel_all_ask", { name }),
+      yes: t("drivers.cancel_all"),
+      gap: missing.length > 0 && t("drivers.cancel_all_missing", { name, why: silenceText(missing) }),
+      isOperators: true,
+    });
+    await showResults(t("drivers.cancel_all"), lines);
+  }
+  const cancel = actionButton(t("drivers.cancel_all"), cancelAll);
   return h(Section, { title: t("drivers.bookings") }, statusNote(reading), table, bookings.length > 0 && cancel);
-}
-
-/**
- * Cancel the bookings as the user saw them, and ask again, with a `change` note, if any is left. Entries come first, so
- * that none of them gets a point that the driver's own cancellation frees. Throws the first other failure.
- */
-async function cancelAll(name, bookings, change = null) {
-  const seen = bookings.toSorted((one, other) => Number(isWaiting(other)) - Number(isWaiting(one)));
-  const lines = seen.map((booking) => h("li", {}, h("strong", {}, timeOf(booking)), placeOf(booking)));
-  const content = change && stack(change, h("ul", { class: "day-list", tabindex: 0 }, lines));
-  const question = t("drivers.cancel_all_ask", { name });
-  if (!(await confirm(question, t("drivers.cancel_all"), t("mine.cancel_no"), content))) return;
-  const failures = [];
-  for (const booking of seen)
-    await callIfUnchanged(booking, "DELETE", `${pathOf(booking)}?by=operator`).catch((error) => failures.push(error));
-  const failure = failures.find((error) => !isOutdated(error));
-  if (failure !== undefined) throw failure;
-  const left = await readBookings(name);
-  if (left.items.length > 0) await cancelAll(name, left.items, changeNote(t("changed.some")));
-  else if (left.missing.length > 0)
-    await inform(t("drivers.cancel_all_missing", { name, why: silenceText(left.missing) }));
 }

@@ -2,9 +2,10 @@
 
 import { h } from "preact";
 import { t } from "../../core/i18n.js";
+import { ifVersion, isOutdated } from "../../core/if_unchanged.js";
 import { submit } from "../../core/outbox.js";
-import { storePoint } from "../../core/point_store.js";
-import { explainFailure } from "../../core/problems.js";
+import { refreshPoint, storePoint } from "../../core/point_store.js";
+import { explainOutcome } from "../../core/problems.js";
 import { toast } from "../../core/toast.js";
 import { confirm } from "../../core/ui/dialog.js";
 import { smallText, stack } from "../../core/ui/elements.js";
@@ -26,12 +27,13 @@ async function takeOut(point) {
 
 /** End a point's maintenance, and clear its fault if the operator says that it has been fixed. */
 async function putBack(point) {
+  let seen = point;
   if (point.fault) {
     const question = t("operator.fault_ask", { name: point.name, fault: point.fault });
     if (!(await confirm(question, t("operator.fault_yes"), t("operator.fault_no")))) return;
-    if (!(await changePoint(point, { fault: "" }))) return;
+    seen = await changePoint(point, { fault: "" }); // nodes take that only alone
   }
-  if (point.maintenance) changePoint(point, { maintenance: false });
+  if (seen?.maintenance) changePoint(seen, { maintenance: false });
 }
 
 /** Retire a point, once the operator has seen what that affects. */
@@ -47,12 +49,18 @@ export async function retire(point) {
     changePoint(point, { retired: true });
 }
 
-/** Change a point and report the result. Resolves to whether it is changed. `send` is that of a `useRequest`. */
+/** Return the request that changes a point, unless its settings differ from those that the user has `seen`. */
+export function changeOfPoint(seen, body) {
+  return { kind: "change", method: "PATCH", path: ifVersion(`/v1/points/${seen.id}`, seen.settings_version), body };
+}
+
+/** Change a point and report the result. Resolves to the changed point, or to null. `send` is that of a `useRequest`. */
 export async function changePoint(point, body, send = (request) => submit(request).finished) {
-  const entry = await send({ kind: "change", method: "PATCH", path: `/v1/points/${point.id}`, body });
+  const entry = await send(changeOfPoint(point, body));
   if (entry.state === "done") {
     storePoint(entry.answer);
     toast(t("operator.changed", { name: point.name }));
-  } else toast(explainFailure(entry), "bad");
-  return entry.state === "done";
+  } else toast(explainOutcome(entry), "bad");
+  if (isOutdated(entry.problem)) refreshPoint(point.id).catch(() => {}); // events bring it, too
+  return entry.answer;
 }

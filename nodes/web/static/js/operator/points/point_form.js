@@ -1,11 +1,12 @@
 // Form for a new point, or for the correction of one. A new one's input is kept until the point has been created.
 
 import { h } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { readDegrees, readPower, readRate, writeDecimal, writePrice } from "../../core/amounts.js";
 import { folded } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { points, storePoint } from "../../core/point_store.js";
+import { isOutdated } from "../../core/if_unchanged.js";
+import { points, refreshPoint, storePoint } from "../../core/point_store.js";
 import { CONNECTOR_IDS, connectorName } from "../../core/point_text.js";
 import { explain } from "../../core/problems.js";
 import { toast } from "../../core/toast.js";
@@ -17,6 +18,7 @@ import { progressOrFailure, useRequest } from "../../core/ui/progress.js";
 import { OWN_ZONE } from "../../core/zones.js";
 import { tariffOfPrice } from "./exact_price.js";
 import { checkedPosition } from "./far_position.js";
+import { changeOfPoint } from "./point_changes.js";
 
 const ID = /^[a-z0-9]([a-z0-9-]{0,62}[a-z0-9])?$/;
 const CURRENCY = /^[A-Z]{3}$/;
@@ -51,8 +53,9 @@ const tariffName = (point) => point?.tariff_id?.split(".")[1];
  * `nodes`. `onSaved()` is called afterwards.
  */
 export function PointForm({ point = null, nodes = [], onSaved = () => {} }) {
-  const [before, setBefore] = useState(point === null ? {} : textsOf(point));
+  const [before] = useState(point === null ? {} : textsOf(point));
   const form = useForm("new", point === null ? newInputs : { ...before });
+  const seen = useFollowing(point, form, before);
   const request = useRequest();
   const [isBusy, setBusy] = useState(false);
   const isChanged = (name) => form.values[name] !== before[name];
@@ -60,20 +63,28 @@ export function PointForm({ point = null, nodes = [], onSaved = () => {} }) {
   if (nodes.length > 0 && !nodes.includes(form.values.node)) form.values.node = nodes[0];
 
   async function save() {
+    const shown = seen.current;
     const values = readValues(form);
     const body = values && (await bodyOf(values, form.values, isChanged, point));
     if (body === null) return;
-    const { state, answer } = await request.send(
-      point === null
-        ? { kind: "create", method: "POST", path: "/v1/points", body }
-        : { kind: "change", method: "PATCH", path: `/v1/points/${point.id}`, body },
+    const { state, answer, problem } = await request.send(
+      point === null ? { kind: "create", method: "POST", path: "/v1/points", body } : changeOfPoint(shown, body),
     );
+    if (isOutdated(problem)) await showChanges();
     if (state !== "done") return;
     storePoint(answer);
     toast(t(point === null ? "operator.created" : "operator.changed", { name: answer.name }));
     form.set(point === null ? OWN_INPUTS : textsOf(answer));
-    if (point !== null) setBefore(textsOf(answer));
+    if (point !== null) Object.assign(before, textsOf(answer));
     onSaved();
+  }
+
+  /** Show what somebody else has changed, also in the fields that the user has edited. */
+  async function showChanges() {
+    await refreshPoint(point.id);
+    const present = textsOf(points.get(point.id));
+    form.set(Object.fromEntries(Object.entries(present).filter(([name, text]) => text !== before[name])));
+    form.fail(t("points.changed_meanwhile"));
   }
 
   async function press() {
@@ -92,6 +103,22 @@ export function PointForm({ point = null, nodes = [], onSaved = () => {} }) {
     outcomeArea(form.error ? errorText(form.error) : progressOrFailure(request.entry)),
     buttonRow(h("button", { type: "submit", class: "primary", "aria-disabled": isBusy }, label)), // keeps the focus
   );
+}
+
+/**
+ * Let a form's untouched fields, and its texts `before`, follow a point. Returns a ref to the latest version of the point
+ * that the form has shown whole: a change in a field that the user is editing stays unseen.
+ */
+function useFollowing(point, form, before) {
+  const seen = useRef(point);
+  if (point === null) return seen;
+  const present = Object.entries(textsOf(point));
+  for (const [name, text] of present) {
+    if (form.values[name] === before[name]) form.values[name] = text;
+    if (form.values[name] === text) before[name] = text;
+  }
+  if (present.every(([name, text]) => before[name] === text)) seen.current = point;
+  return seen;
 }
 
 const pointField = (form, name, props) => h(Field, { form, name, label: t(`new.${name}`), ...props });

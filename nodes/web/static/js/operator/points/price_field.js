@@ -2,7 +2,7 @@
 // be confirmed, and so has one that replaces a tariff.
 
 import { h } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { address } from "../../core/address.js";
 import { readRate, writeDecimal } from "../../core/amounts.js";
 import { readTariff } from "../../core/estimate.js";
@@ -25,6 +25,8 @@ export function PriceField({ point }) {
   const [flaw, setFlaw] = useState(null);
   const [isBusy, setBusy] = useState(false); // one change at a time, so that they arrive in order
   const request = useRequest();
+  const seen = useRef(point); // the point as it was when the user began to type
+  if (typed === null) seen.current = point;
   const version = useRead(tariffId && ["tariff", tariffId], () => readTariff(tariffId)).data;
   const inUnits = (minor) => minor / 10 ** decimals(currency);
   const price = isOnlyPrice(version) ? Number(version.summary.prices[0].price) : inUnits(point.price_per_kwh_minor);
@@ -43,7 +45,7 @@ export function PriceField({ point }) {
       exact === undefined
         ? { price_per_kwh_minor: minor }
         : { tariff: await tariffOfPrice(point.node, exact, currency) };
-    await changePoint(point, body, request.send);
+    await changePoint(seen.current, body, request.send);
   }
 
   async function onChange({ target }) {

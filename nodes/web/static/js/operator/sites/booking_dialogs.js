@@ -2,7 +2,7 @@
 
 import { h } from "preact";
 import { t } from "../../core/i18n.js";
-import { pathOf } from "../../core/if_unchanged.js";
+import { changeOf } from "../../core/if_unchanged.js";
 import { now } from "../../core/server_time.js";
 import { closingButton, confirm, Dialog, openDialog } from "../../core/ui/dialog.js";
 import { buttonRow, softText } from "../../core/ui/elements.js";
@@ -48,9 +48,8 @@ async function cancelReservation(reservation, day, note = null) {
 
 async function moveReservation(reservation, day, note = null) {
   const fields = windowFields(reservation.start_ms, reservation.end_ms, day.zone);
-  const path = `${pathOf(reservation)}?by=operator`;
   const move = async (body, { send }) =>
-    announce(await send({ kind: "move", method: "PATCH", path, body, before: reservation }), day);
+    announce(await send({ kind: "move", method: "PATCH", body, ...changeOf(reservation, "?by=operator") }), day);
   const result = await askToSend(t("move.title"), note ?? describe(reservation, day), fields, t("save"), move);
   if (result === OUTDATED) await askAgain(reservation, (present, why) => moveReservation(present, day, why));
 }

@@ -7,7 +7,7 @@ import { t } from "../../core/i18n.js";
 import { isOutdated } from "../../core/if_unchanged.js";
 import { submit } from "../../core/outbox.js";
 import { nameOfPoint } from "../../core/point_store.js";
-import { explainFailure } from "../../core/problems.js";
+import { explainOutcome } from "../../core/problems.js";
 import { cancellationOf } from "../../core/request_kinds.js";
 import { now } from "../../core/server_time.js";
 import { toast } from "../../core/toast.js";
@@ -17,6 +17,7 @@ import { FormError, useFields } from "../../core/ui/form.js";
 import { askAgain, OUTDATED } from "../../core/ui/present_booking.js";
 import { progressOrFailure, useRequest } from "../../core/ui/progress.js";
 import { localText, timesOf } from "../../core/zones.js";
+import { placeName } from "../../driver/waiting.js";
 import { pointTrouble } from "./day_chart.js";
 
 const MINUTE_MS = 60_000;
@@ -59,13 +60,32 @@ export const bookingOf = (body) => ({ kind: "book_for", method: "POST", path: "/
 export async function cancelBooking(booking, again) {
   const request = await submit(cancellationOf(booking, true)).finished;
   if (isOutdated(request.problem)) await askAgain(booking, again);
-  else if (request.state === "refused") toast(explainFailure(request), "bad");
+  else if (request.state === "refused") toast(explainOutcome(request), "bad");
 }
 
-/** Cancel a booking that the same press has made. Resolves to whether the booking is gone. */
-export async function takeBack(booking, pressedMs) {
-  const request = await submit({ ...cancellationOf(booking, true), pressedMs }).finished;
-  return request.state === "done";
+/**
+ * Return the function `replace(wish, dialog)`, which gives a driver a new booking in place of the `old` booking, within a dialog
+ * of `askToSend`. It books first and cancels then, so that a failure never leaves the driver with nothing. If the old
+ * booking has to stay, the new one is cancelled again. `replace` resolves as the dialog's `send` does. The next call goes on
+ * where a failure has stopped it, and `replace.isHalfDone()` says whether the driver may have both bookings.
+ */
+export function replacing(old) {
+  let booked = null; // the entry of the request for the new booking
+  async function replace(wish, { form, request }) {
+    const pressedMs = Date.now();
+    if (booked?.state !== "done") booked = await request.send({ ...bookingOf(wish), kind: "rebook" });
+    if (booked.state !== "done") return null;
+    const { state, answer, problem } = await request.send({ ...cancellationOf(old, true), pressedMs });
+    const hadLeftLine = old.status === "WAITING" && answer?.reason === "driver"; // nodes confirm that cancellation again
+    if (state === "done" && !hadLeftLine) return booked.answer;
+    if (state === "refused" || hadLeftLine) {
+      const undone = await submit({ ...cancellationOf(booked.answer, true), pressedMs }).finished;
+      if (undone.state === "done") booked = null;
+    }
+    if (booked === null) return hadLeftLine || isOutdated(problem) ? OUTDATED : null;
+    return form.fail(t("site_day.has_both", { name: old.driver_id, point: placeName(booked.answer) }));
+  }
+  return Object.assign(replace, { isHalfDone: () => ["done", "unconfirmed", "unknown"].includes(booked?.state) });
 }
 
 /** Return the part of a window that is still ahead, because nodes refuse a start in the past. */

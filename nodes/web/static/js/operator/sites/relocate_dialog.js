@@ -5,12 +5,11 @@ import { bookedLine } from "../../core/estimate.js";
 import { compareTexts } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { mayManage } from "../../core/identity.js";
-import { isOutdated, pathOf } from "../../core/if_unchanged.js";
-import { companyOf, nameOfPoint, points } from "../../core/point_store.js";
-import { cancellationOf } from "../../core/request_kinds.js";
+import { changeOf } from "../../core/if_unchanged.js";
+import { companyOf, points } from "../../core/point_store.js";
 import { confirm } from "../../core/ui/dialog.js";
 import { askAgain, OUTDATED } from "../../core/ui/present_booking.js";
-import { announce, askToSend, bookingOf, describe, pointField, restOf, takeBack } from "./booking_requests.js";
+import { announce, askToSend, describe, pointField, replacing, restOf } from "./booking_requests.js";
 
 const HOUR_MS = 3_600_000;
 const CONTRACT_ID = /^C[A-Z2-7]{19}@/; // a partner's driver
@@ -34,30 +33,27 @@ export async function relocateReservation(reservation, day, note = null, formerI
   const field = { ...pointField(offered), value: offered.find(({ id }) => id === formerId)?.id, disabled: false };
   const own = points.get(reservation.point_id);
   let target = null;
-  let booking = null; // the new reservation at another node, until the old one is cancelled
+  let startMs = null;
+  const replace = replacing(reservation);
 
   async function move(body, dialog) {
     target = points.get(body.point_id);
-    if (booking === null && !(await acceptsPrice(reservation, target))) return null;
+    if (!replace.isHalfDone() && !(await acceptsPrice(reservation, target))) return null;
     if (target.node !== own.node) return rebook(dialog);
-    const path = `${pathOf(reservation)}/relocate`;
-    const ended = await dialog.send({ kind: "relocate", method: "POST", path, body, before: reservation });
+    const ended = await dialog.send({ kind: "relocate", method: "POST", body, ...changeOf(reservation, "/relocate") });
     return ended === null || ended === OUTDATED ? ended : announce({ ...reservation, point_id: target.id }, day);
   }
 
-  /** Book first and cancel then, so that a failure never leaves the driver with nothing. A refusal undoes the booking. */
-  async function rebook({ form, request, send }) {
-    const pressedMs = Date.now();
-    const { driver_id, start_ms, end_ms, departure_ms, wanted_wh } = reservation;
-    const wish = { point_id: target.id, driver_id, ...restOf({ start_ms, end_ms }), departure_ms, wanted_wh };
-    booking ??= await send(bookingOf(wish));
-    if (booking === null) return null;
-    const { state, problem } = await request.send({ ...cancellationOf(reservation, true), pressedMs });
-    if (state === "done") return announce(booking, day);
-    if (state === "refused" && (await takeBack(booking, pressedMs))) booking = null;
-    if (booking === null && isOutdated(problem)) return OUTDATED;
-    field.disabled = booking !== null;
-    return form.fail(booking ? t("site_day.has_both", { name: driver_id, point: nameOfPoint(booking.point_id) }) : "");
+  async function rebook(dialog) {
+    const { driver_id, end_ms, departure_ms, wanted_wh } = reservation;
+    if (!replace.isHalfDone()) startMs = restOf(reservation).start_ms; // only the same request is safe to repeat
+    const booking = await replace(
+      { point_id: target.id, driver_id, start_ms: startMs, end_ms, departure_ms, wanted_wh },
+      dialog,
+    );
+    field.disabled = replace.isHalfDone();
+    dialog.form.redraw();
+    return announce(booking, day);
   }
 
   const hint = note ?? describe(reservation, day);

@@ -2,13 +2,13 @@
 
 import { get } from "../../core/api.js";
 import { t } from "../../core/i18n.js";
-import { callIfUnchanged, isOutdated, pathOf } from "../../core/if_unchanged.js";
+import { isOutdated } from "../../core/if_unchanged.js";
 import { points } from "../../core/point_store.js";
-import { toastError } from "../../core/problems.js";
+import { cancellationOf } from "../../core/request_kinds.js";
 import { now } from "../../core/server_time.js";
 import { confirm } from "../../core/ui/dialog.js";
-import { askAgain, OUTDATED, readPresent } from "../../core/ui/present_booking.js";
-import { announce, askToSend, bookingOf, cancelBooking, restOf, takeBack, windowFields } from "./booking_requests.js";
+import { askAgain, OUTDATED } from "../../core/ui/present_booking.js";
+import { announce, askToSend, bookingOf, cancelBooking, replacing, restOf, windowFields } from "./booking_requests.js";
 
 /** Take a waiting entry out of the line, after a question. */
 export async function removeEntry(entry) {
@@ -22,39 +22,30 @@ export async function moveEntry(entry, day) {
   const startMs = entry.start_ms ?? now();
   const endMs = entry.end_ms ?? startMs + entry.duration_s * 1000;
   const place = entry.point_id ? { point_id: entry.point_id } : { site_id: entry.site_id, connector: entry.connector };
-  let isInLine = true;
+  const replace = replacing(entry);
+  let left = null; // the entry of the request that leaves the line first
 
-  async function leaveLine() {
-    await callIfUnchanged(entry, "DELETE", `${pathOf(entry)}?by=operator`);
-    isInLine = false;
-  }
-
-  async function replace(window, { form, send }) {
-    const isUnchanged = window.start_ms === entry.start_ms && window.end_ms === entry.end_ms;
-    if (isUnchanged && isInLine) return entry;
-    const pressedMs = Date.now();
-    // Nodes confirm the cancellation of a cancelled entry, so only a read shows that the driver has left the line.
-    if (isInLine && (await readPresent(entry)).status !== "WAITING") return OUTDATED;
+  async function move(window, dialog) {
+    const isInLine = left?.state !== "done";
+    if (isInLine && window.start_ms === entry.start_ms && window.end_ms === entry.end_ms) return entry;
+    const wish = { ...place, ...restOf(window), driver_id: name, wanted_wh: entry.wanted_wh, wait: true };
+    const isBeside = entry.start_ms !== null && !overlap(entry, window);
+    if (replace.isHalfDone() || (left === null && isBeside)) return announce(await replace(wish, dialog), day);
     // A driver can't wait twice for the same time, so an entry that overlaps the new time has to end first.
-    if (isInLine && (entry.start_ms === null || overlap(entry, window))) {
+    if (isInLine) {
       const why = await obstacle(entry, window, day);
-      if (why !== "") return form.fail(why);
-      await leaveLine();
+      if (why !== "") return dialog.form.fail(why);
+      left = await dialog.request.send(cancellationOf(entry, true));
+      if (isOutdated(left.problem) || left.answer?.reason === "driver") return OUTDATED;
+      if (left.state !== "done") return null;
     }
-    const body = { ...place, ...restOf(window), driver_id: name, wanted_wh: entry.wanted_wh, wait: true };
-    const booking = await send(bookingOf(body));
-    try {
-      if (booking !== null && isInLine) await leaveLine();
-    } catch (failure) {
-      if (isOutdated(failure) && (await takeBack(booking, pressedMs))) return OUTDATED;
-      toastError(failure);
-    }
-    if (booking === null && !isInLine) return form.fail(t("site_day.requeue_failed", { name }));
-    return announce(booking, day);
+    return (
+      announce(await dialog.send(bookingOf(wish)), day) ?? dialog.form.fail(t("site_day.requeue_failed", { name }))
+    );
   }
 
   const fields = windowFields(startMs, endMs, day.zone);
-  const result = await askToSend(t("move.title"), t("site_day.requeue", { name }), fields, t("save"), replace);
+  const result = await askToSend(t("move.title"), t("site_day.requeue", { name }), fields, t("save"), move);
   if (result === OUTDATED) await askAgain(entry, (present) => moveEntry(present, day));
 }
 

@@ -2,16 +2,19 @@
 
 import { h } from "preact";
 import { useState } from "preact/hooks";
-import { call, get } from "../../core/api.js";
+import { call, Problem } from "../../core/api.js";
 import { compareTexts, rate } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
+import { submit } from "../../core/outbox.js";
 import { points, refreshPoints, storePoint } from "../../core/point_store.js";
 import { matches } from "../../core/point_text.js";
-import { explain } from "../../core/problems.js";
+import { explain, explainOutcome } from "../../core/problems.js";
 import { FormDialog, inform, openDialog } from "../../core/ui/dialog.js";
-import { caption, errorText, linkButton, searchInput, smallText } from "../../core/ui/elements.js";
+import { caption, errorText, linkButton, searchInput, smallText, statusText } from "../../core/ui/elements.js";
 import { Field, useForm } from "../../core/ui/form.js";
 import { OWN_ZONE } from "../../core/zones.js";
+import { changeOfPoint } from "../points/point_changes.js";
 import { zoneOptions } from "../points/point_form.js";
 import { readSites } from "../sites/sites.js";
 
@@ -62,37 +65,47 @@ const presentPrice = (point) =>
     ? t(point.tariff ? "assign.now" : "assign.by_site", { name: point.tariff_id.split(".")[1] })
     : t("assign.now", { name: rate(point.price_per_kwh_minor, point.currency) });
 
-async function saveSite({ id }, tariffName, zone) {
-  const site = await get(`/v1/sites/${id}`); // it is replaced whole, and may have changed
-  await call("PUT", `/v1/sites/${id}?if_version=${site.version ?? 0}`, {
-    body: { ...site, tariff: tariffName, ...zone },
-  });
+/** Resolve to the saved site. */
+async function saveSite(site, tariffName, zone) {
+  const body = { ...site, tariff: tariffName, ...zone };
+  return (await call("PUT", ifVersion(`/v1/sites/${site.id}`, site.version), { body })).data;
 }
 
-async function savePoint({ id }, tariffName, zone) {
-  storePoint((await call("PATCH", `/v1/points/${id}`, { body: { tariff: tariffName ?? "", ...zone } })).data);
+/** Resolve to the saved point. */
+async function savePoint(point, tariffName, zone) {
+  const entry = await submit(changeOfPoint(point, { tariff: tariffName ?? "", ...zone })).finished;
+  if (entry.state === "refused") throw entry.problem;
+  if (entry.state !== "done") throw new Problem(503, { detail: explainOutcome(entry) }, null);
+  storePoint(entry.answer);
+  return entry.answer;
 }
 
 function AssignDialog({ tariff, ofSites, ofPoints }) {
   const all = [...ofSites, ...ofPoints];
   const form = useForm("assign", { ...Object.fromEntries(all.map(({ key, isOn }) => [key, isOn])), zone: OWN_ZONE });
   const [searched, setSearched] = useState("");
+  const [progress, setProgress] = useState(null); // `{number, all}` while the changes are saved
   const found = ofPoints.filter(({ item }) => matches(item, searched.trim()));
 
   async function saveChoice(choice) {
     const isOn = !choice.isOn;
     const zone = isOn && choice.lacksZone ? { time_zone: form.values.zone } : {};
-    await choice.save(choice.item, isOn ? tariff.name : null, zone);
+    choice.item = await choice.save(choice.item, isOn ? tariff.name : null, zone);
     choice.isOn = isOn;
   }
 
   async function onSend() {
     setSearched(""); // so that every error can be seen
     const flaws = {};
-    for (const choice of all.filter(({ key, isOn }) => form.values[key] !== isOn))
+    // Points come first, because a site's tariff changes the versions of its points.
+    const changes = [...ofPoints, ...ofSites].filter(({ key, isOn }) => form.values[key] !== isOn);
+    for (const [at, choice] of changes.entries()) {
+      setProgress({ number: at + 1, all: changes.length });
       await saveChoice(choice).catch(
         (refusal) => (flaws[choice.key] = refusal.body?.errors?.[0]?.message ?? explain(refusal)),
       );
+    }
+    setProgress(null);
     await refreshPoints();
     const failedCount = Object.keys(flaws).length;
     if (failedCount === 0) return true;
@@ -119,6 +132,7 @@ function AssignDialog({ tariff, ofSites, ofPoints }) {
     ofSites.length > 0 && part(t("site.title"), ofSites),
     part(t("operator.points"), found, h("div", { class: "inline" }, ofPoints.length >= SEARCH_FROM && search, tickAll)),
     needsZone && h(Field, { form, name: "zone", label: t("assign.zone"), options: zoneOptions(OWN_ZONE) }),
+    statusText(progress && t("assign.progress", progress)),
     errorText(form.error),
   );
 }
