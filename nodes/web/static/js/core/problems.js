@@ -57,11 +57,12 @@ export function explainOutcome(entry) {
 }
 
 function explainDone(entry) {
-  const { kind, answer } = entry;
+  const { kind, body, answer } = entry;
   if (kind === "cancel_trip") return explainTripCancellation(answer);
   if (answer.items) return explainItems(answer.items);
   const ending = kindOf(entry).readAgain && endText(answer);
   if (ending) return ending;
+  if (body?.fault === "" && answer.maintenance) return t("outbox.fault_cleared");
   if (kind === "rebook") return t("outbox.rebooked");
   if (answer.status === "WAITING") return t("outbox.in_line");
   return t(`outbox.done.${subjectOf(entry)}`, { name: (answer.stops ?? [answer]).map(placeName).join(", ") });

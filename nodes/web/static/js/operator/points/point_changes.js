@@ -33,7 +33,9 @@ async function putBack(point) {
     if (!(await confirm(question, t("operator.fault_yes"), t("operator.fault_no")))) return;
     seen = await changePoint(point, { fault: "" }); // nodes take that only alone
   }
-  if (seen?.maintenance) changePoint(seen, { maintenance: false });
+  if (!seen?.maintenance) return;
+  const isBack = await changePoint(seen, { maintenance: false });
+  if (!isBack && point.fault) toast(t("operator.half_back", { name: point.name }), "bad");
 }
 
 /** Retire a point, once the operator has seen what that affects. */
