@@ -44,6 +44,8 @@ HIDDEN = {
     "awaits_car",
     "lag_ms",
     "is_lag_steady",
+    "is_untimed",
+    "seen_versions",
     "until_ms",
     "skipped_ms",
 }
