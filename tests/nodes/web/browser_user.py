@@ -1,9 +1,12 @@
 """Opens the web client in a real browser, and fails the test if the page reports an error."""
 
+import json
+import re
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -18,6 +21,16 @@ _PROBES = ("/v1/session", ".any?fresh=true")
 
 A page asks who its user is, and whether a node that was slow to respond is back.
 """
+_PATHS = json.loads((Path(__file__).parents[3] / "docs/openapi.json").read_bytes())["paths"]
+_VERSIONED = re.compile(
+    "|".join(
+        f"{method.upper()} .*{re.sub(r'{.*?}', '[^/]+', path)}"
+        for path, operations in _PATHS.items()
+        for method, operation in operations.items()
+        if any(parameter["name"] == "if_version" for parameter in operation.get("parameters", []))
+    )
+)
+"""The method and path of each request that can name a version."""
 
 
 @dataclass
@@ -26,7 +39,7 @@ class BrowserUser:
 
     chromium: Any
     errors: list[str] = field(default_factory=list)
-    """Console errors, uncaught errors, dialogs, and requests to other hosts."""
+    """Console errors, uncaught errors, dialogs, requests to other hosts, and changes that name no version."""
     contexts: list[Any] = field(default_factory=list)
     other_hosts: set[str] = field(default_factory=set)
     """Hosts, with their ports, that pages may ask besides their own."""
@@ -70,6 +83,7 @@ class BrowserUser:
         page.on("pageerror", lambda error: self.errors.append(f"uncaught: {error}"))
         page.on("dialog", lambda dialog: (self.errors.append(f"dialog: {dialog.message}"), dialog.dismiss()))
         page.on("request", lambda request: self._check_host(request.url, here))
+        page.on("request", self._check_version)
         page.goto(url + path)
         page.wait_for_selector(waits_for)
         return page
@@ -78,6 +92,16 @@ class BrowserUser:
         """Close all pages."""
         for context in self.contexts:
             context.close()
+
+    def _check_version(self, request: Any) -> None:
+        address = urlsplit(request.url)
+        adds_card = request.method == "PUT" and "/v1/cards/" in address.path  # where the page knows no copy of the card
+        if (
+            _VERSIONED.fullmatch(f"{request.method} {address.path}")
+            and "if_version=" not in address.query
+            and not adds_card
+        ):
+            self.errors.append(f"change without a version: {request.method} {request.url}")
 
     def _check_host(self, url: str, here: str) -> None:
         if urlsplit(url).netloc not in {here, *self.other_hosts}:

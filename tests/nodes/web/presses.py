@@ -54,7 +54,9 @@ class Scene:
 
     def book(self, day: int, place: str | None = None, **more: Any) -> str:
         """Reserve an hour, by default at the far point, and return the path of the reservation or waiting entry."""
-        booking = self.send("POST", "reservations", {"driver_id": self.name, "point_id": place or self.far} | hour(day) | more)
+        booking = self.send(
+            "POST", "reservations", {"driver_id": self.name, "point_id": place or self.far} | hour(day) | more
+        )
         return f"{'waiting' if booking['status'] == 'WAITING' else 'reservations'}/{booking['id']}"
 
     def book_now(self) -> str:
@@ -244,7 +246,9 @@ def start(scene: Scene, view: str = "mine", label: str = "Start charging") -> Pr
         page.locator("li.booking, .own-window").wait_for()
         return button(page, label)
 
-    return Press(view, prepare, lambda: [bool(scene.held("sessions"))], lambda: scene.lengthen(path), path, is_asked=False)
+    return Press(
+        view, prepare, lambda: [bool(scene.held("sessions"))], lambda: scene.lengthen(path), path, is_asked=False
+    )
 
 
 def charge_now(scene: Scene) -> Press:
@@ -264,7 +268,11 @@ def charge_now(scene: Scene) -> Press:
 def stop(scene: Scene, view: str = "mine", label: str = "Stop charging") -> Press:
     session, reservation = scene.start_charge()
     return Press(
-        view, asking(label), lambda: [not scene.has(session, status="ACTIVE")], lambda: scene.lengthen(reservation), reservation
+        view,
+        asking(label),
+        lambda: [not scene.has(session, status="ACTIVE")],
+        lambda: scene.lengthen(reservation),
+        reservation,
     )
 
 
@@ -351,7 +359,9 @@ def put_back(scene: Scene) -> Press:
         scene.send("PATCH", f"points/{scene.far}", change)
     wish = {"fault": None, "maintenance": False}
     prepare = asking("Put back into service")
-    return about_point(scene, f"operator/points/{scene.far}", prepare, wish, requests=2, partly="fault (of .* )?is cleared")
+    return about_point(
+        scene, f"operator/points/{scene.far}", prepare, wish, requests=2, partly="fault (of .* )?is cleared"
+    )
 
 
 def retire(scene: Scene) -> Press:
@@ -377,7 +387,9 @@ def assign_tariff(scene: Scene) -> Press:
     return about_point(scene, "operator/tariffs/server2", prepare, {"tariff": scene.name})
 
 
-def about_record(scene: Scene, view: str, prepare: Callable[[Any], Any], path: str, rivals_body: Any, **wish: Any) -> Press:
+def about_record(
+    scene: Scene, view: str, prepare: Callable[[Any], Any], path: str, rivals_body: Any, **wish: Any
+) -> Press:
     """Return a press without a key that gives a record the members ``wish``, or else deletes the record."""
 
     def effects() -> list[bool]:
@@ -392,19 +404,31 @@ def change_company(scene: Scene) -> Press:
     return about_record(scene, "operator/points", prepare, "company?node=server2", rivals_body, address=scene.name)
 
 
+def at_site(scene: Scene, label: str) -> Callable[[Any], Any]:
+    """Return the ``prepare`` that presses a button of the scene's site."""
+
+    def prepare(page: Any) -> Any:
+        page.locator(".site").wait_for()
+        page.locator(".sites .chip", has_text=scene.name).evaluate_all("chips => chips.map((chip) => chip.click())")
+        return asking(label, within=(".site", scene.name))(page)
+
+    return prepare
+
+
 def delete_site(scene: Scene) -> Press:
-    prepare = asking("Delete", within=(".site", scene.name))
-    return about_record(scene, "operator/points", prepare, scene.add_site(), {"name": f"{scene.name}!", "points": [scene.far]})
+    prepare = at_site(scene, "Delete")
+    return about_record(
+        scene, "operator/points", prepare, scene.add_site(), {"name": f"{scene.name}!", "points": [scene.far]}
+    )
 
 
 def set_site_limit(scene: Scene) -> Press:
     site = scene.add_site(limit_w=22_000)
     return Press(
         "operator/points",
-        filling(asking("Temporary limit", within=(".site", scene.name)), limit__kw="9"),
+        filling(at_site(scene, "Temporary limit"), limit__kw="9"),
         lambda: [[limit["limit_w"] for limit in scene.read(site)["grid_limits"]] == [9_000]],
         lambda: scene.send("PUT", f"{site}/limits/operator", {"limit_w": 5_000, "end_ms": time_ms(1, 8)}),
-        site,
         is_keyed=False,
     )
 
@@ -413,7 +437,9 @@ def delete_from_catalog(scene: Scene, kind: str = "tariffs", bodies: Any = (TARI
     path = f"{kind}/server2.{scene.name}"
     scene.send("PUT", path, bodies[0])
     deletion = about_record(scene, "operator/tariffs/server2", asking(f"Delete {scene.name}"), path, bodies[1])
-    deletion.effects = lambda: [scene.name not in [item["name"] for item in scene.read(f"{kind}?node=server2")["items"]]]
+    deletion.effects = lambda: [
+        scene.name not in [item["name"] for item in scene.read(f"{kind}?node=server2")["items"]]
+    ]
     deletion.rivals_record = ""
     return deletion
 

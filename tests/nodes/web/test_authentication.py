@@ -108,6 +108,7 @@ def test_an_expired_cookie_asks_for_the_token_and_continues_the_request(
     page.locator("button.wide[type=submit]").dispatch_event("click")
     page.wait_for_selector("dialog[open]")
     assert protected.reserved_windows("rita") == []
+    assert not page.locator(".slots").is_visible(), "the page is hidden from whoever has the device now"
     sign_in(page, protected.token("rita"))
     page.wait_for_selector(".note.good")
     assert len(protected.reserved_windows("rita")) == 1
@@ -123,10 +124,10 @@ def test_a_refusal_of_a_blocked_driver_ends_with_the_block(protected: ProtectedN
     sign_in(page, protected.token("rita"))
     page.wait_for_selector(".light.live")
     blocked = {"status": 403, "json": {"type": "urn:recarga:problem:driver-blocked"}}
-    page.route("**/v1/{session,points/*/start}", lambda route: route.fulfill(**blocked))
+    page.route("**/v1/{session,points/*/start?*}", lambda route: route.fulfill(**blocked))
     page.get_by_role("button", name="Charge now").click()
     page.wait_for_selector("dialog >> text=This driver is blocked")
-    page.wait_for_selector(".plug-in >> text=This driver is blocked")
+    page.wait_for_selector(".plug-in >> text=This driver is blocked", state="attached")
     page.unroute_all()
     page.wait_for_selector("dialog", state="detached")
     assert "blocked" not in page.inner_text("body")
@@ -227,7 +228,7 @@ def test_a_request_of_an_expired_session_is_not_sent_for_the_next_driver(
     page.on("request", lambda request: sent.append(request.url))
     sign_in(page, protected.token("sara"))
     assert_is_fresh(page, "sara")
-    assert not [url for url in sent if url.endswith("/start")]
+    assert not [url for url in sent if "/start?" in url]
 
 
 def test_a_tab_notices_a_sign_in_of_which_no_page_has_told_it(protected: ProtectedNode, user: BrowserUser) -> None:

@@ -14,7 +14,7 @@ from sim.worlds.process import free_port
 from tests.nodes.web.browser_user import BrowserUser, assert_accessible
 from tests.nodes.web.car_park import date_in, time_ms
 from tests.nodes.web.driver_page import press
-from tests.nodes.web.network import Process, ask, done, node
+from tests.nodes.web.network import Process, ask, done, node, point
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
@@ -167,17 +167,33 @@ def book_trip(url: str, driver: str, day: int, last_point: str) -> dict[str, Any
     return change(url, "POST", "trips", {"driver_id": driver, "stops": stops})
 
 
-def test_no_stop_of_a_trip_is_cancelled_if_one_has_changed(url: str, user: BrowserUser) -> None:
+def test_a_cancelled_trip_keeps_a_changed_stop_and_says_so_after_a_reload(url: str, user: BrowserUser) -> None:
     trip = book_trip(url, "Tilda", 20, "server2.yard")
     page = open_page(user, url, "mine", driver="Tilda")
     page.locator(".card.trip", has_text="Yard").wait_for()
     press(page, "Cancel trip")
     change(url, "PATCH", f"reservations/{trip['stops'][1]['id']}", window(20, 12))
     press(page, "Cancel trip")
-    page.get_by_text(re.compile(f"{CHANGED}Yard.*12:00")).wait_for()
-    assert len(held(url, "Tilda")) == 2
-    press(page, "Cancel trip")
+    page.get_by_text("Yard: Not cancelled, because this stop had changed").wait_for()
+    assert held(url, "Tilda") == [("server2.yard", time_ms(20, 12))]
+    page.reload()
+    page.locator(".stop-line", has_text="Yard").get_by_text("Not cancelled").wait_for()
+    assert_accessible(page)
+    press(page, "Cancel")
+    press(page, "Cancel reservation")
     wait_until(lambda: held(url, "Tilda") == [])
+
+
+def test_a_stop_past_its_deadline_is_named_before_and_after_the_trip_is_cancelled(url: str, user: BrowserUser) -> None:
+    done(f"{url}/v1/points", "POST", point("strict", "Strict", terms={"cancel_until_s": 3 * 86_400}))
+    stops = [{"point_id": "server1.strict"} | window(1, 8), {"point_id": "server2.yard"} | window(1, 10)]
+    change(url, "POST", "trips", {"driver_id": "Kai", "stops": stops})
+    page = open_page(user, url, "mine", driver="Kai")
+    press(page, "Cancel trip")
+    page.get_by_text("can't be cancelled any more, and stay: Strict.").wait_for()
+    press(page, "Cancel trip")
+    page.get_by_text("Strict: Not cancelled, because it was too late").wait_for()
+    assert held(url, "Kai") == [("server1.strict", time_ms(1, 8))]
 
 
 def test_a_stop_is_moved_onto_another_stop_only_after_a_question(url: str, user: BrowserUser) -> None:
@@ -203,14 +219,23 @@ def test_a_trip_is_cancelled_while_the_owner_of_a_stop_is_down(tmp_path: Path, u
         stack.callback(far.stop)
         wait_until(lambda: ask(f"{near.url}/v1/points/server2.yard").status == 200)
         trip = book_trip(near.url, "Tilda", 2, "server2.yard")
+        for day in (5, 6):
+            book(near.url, "Tilda", day)
         page = user.open(near.url, "/ui/#/mine", driver="Tilda", expects=lambda text: "503" in text)
         page.locator(".card.trip", has_text="Trip with 2 stops").wait_for()
         press(page, "Cancel trip")
         far.stop()
         later = user.open(near.url, "/ui/#/mine", driver="Tilda", expects=lambda text: "503" in text)
         assert later.inner_text(".card.trip h3").startswith("Trip · "), "its stops can't be counted"
+        press(later, "Cancel several days")
+        for label in ("First day", "Last day"):
+            later.get_by_label(label).fill(date_in(9))
+        press(later, "Continue")
+        later.get_by_text("you may have bookings on these days").wait_for()
         press(page, "Cancel trip")
-        page.locator(".card.trip").get_by_text("its stops are cancelled as soon as it is back").wait_for()
+        page.get_by_text("Yard: Still to be cancelled").wait_for()
         assert page.locator(".requests .notice").count() == 0
+        page.reload()
+        page.locator(".stop-line", has_text="Yard").get_by_text("Still to be cancelled").wait_for()
         stack.callback(start_far().stop)
         wait_until(lambda: ask(f"{near.url}/v1/reservations/{trip['stops'][1]['id']}").json["status"] == "CANCELED")

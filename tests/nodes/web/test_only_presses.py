@@ -35,14 +35,16 @@ window.fetch = async (url, options = {}) => {
     if ((options.method ?? "GET") === "GET") return realFetch(url, options);
     const request = { method: options.method, path: url.pathname, body: JSON.parse(options.body ?? "{}") };
     Object.assign(request, { query: url.search, headers: options.headers });
-    logRequest(request, Date.now());
-    if (window.delaysRequests) {
-        logDelay(request);
+    const isSettling = options.headers["If-Match"] === '"never"'; // it can't take effect
+    if (!isSettling) logRequest(request, Date.now());
+    if (window.delaysRequests || (isSettling && sessionStorage.delaysSettling)) {
+        if (!isSettling) logDelay(request);
         throw new TypeError("the request hangs");
     }
     const response = await realFetch(url, options);
     if (window.losesResponses) throw new TypeError("the response is lost");
-    if (response.status === 201 || (response.ok && url.pathname.endsWith("/weekly"))) logConfirmation(request);
+    const isBooked = response.status === 201 || (response.ok && url.pathname.endsWith("/weekly"));
+    if (isBooked && !isSettling) logConfirmation(request);
     return response;
 };
 """
@@ -71,11 +73,9 @@ class Press:
     path: str
     body: dict[str, Any]
     until_ms: int = 0
-    further_paths: tuple[str, ...] = ()
-    """The paths of the further requests, if the press concerns several bookings."""
 
     def allows(self, request: dict[str, Any], at_ms: int) -> bool:
-        is_same = request["method"] == self.method and request["path"] in (self.path, *self.further_paths)
+        is_same = request["method"] == self.method and request["path"] == self.path
         return is_same and self.body.items() <= request["body"].items() and at_ms <= self.until_ms
 
 
@@ -196,9 +196,8 @@ class Device:
         ids = series.locator("li.booking").evaluate_all("cards => cards.map((card) => card.dataset.key)")
         if not ids:
             return self.reserve_series() if wanted is None else self.cancel(wanted)
-        first, *further = (f"/v1/reservations/{each}" for each in ids)
         button = series.get_by_role("button", name="Cancel the series")
-        return self._press(Press("DELETE", first, {}, further_paths=tuple(further)), button, is_asked=True)
+        return self._press(Press("POST", "/v1/cancellations", {}), button, is_asked=True)
 
     def move(self, wanted: str | None = None, shift: str = "15 min later") -> None:
         ids = self.open_bookings(wanted)
@@ -311,23 +310,29 @@ def play_race(network: WebNetwork, late: Device, other: Device, draw: random.Ran
     change = draw.choice([late.move, late.cancel, late.cancel_series])
     print("race:", late.url, change.__name__, chosen["id"])
     late.reload()
-    late.page.evaluate("window.delaysRequests = true")
+    late.page.evaluate("window.delaysRequests = sessionStorage.delaysSettling = true")
     change(chosen["id"])
     late.leave()
     late.reload()
     request = late.delayed[0]
     late.delayed.clear()
 
-    url = network.server1.url + request["path"]
+    url = f"{network.server1.url}/v1/reservations/{chosen['id']}"
     seen = done(url)
-    assert request["query"] == f"?if_version={seen['version']}"
+    named = request["body"].get("items", [])
+    assert (
+        request["query"] == f"?if_version={seen['version']}" or {"id": seen["id"], "version": seen["version"]} in named
+    )
     other.reload()
     with other.page.expect_response(lambda response: response.request.method == "PATCH"):
         other.move(seen["id"], "30 min longer")
     present = done(url)
-    reply = ask(url + request["query"], request["method"], request["body"] or None, **request["headers"])
+    target = network.server1.url + request["path"] + request["query"]
+    reply = ask(target, request["method"], request["body"] or None, **request["headers"])
+    statuses = [item["status"] for item in reply.json["items"] if item["id"] == seen["id"]] if named else [reply.status]
     if present["version"] != seen["version"]:
-        assert (reply.status, done(url)["version"]) == (412, present["version"])
+        assert (statuses, done(url)["version"]) == ([412], present["version"])
+    late.page.evaluate("delete sessionStorage.delaysSettling")
 
 
 def held(network: WebNetwork, collection: str) -> list[Any]:
@@ -355,12 +360,15 @@ def asks_for(request: dict[str, Any], booking: dict[str, Any]) -> bool:
 
 
 def notice_of(booking: dict[str, Any]) -> str:
-    """Return a pattern for the notice of an unconfirmed booking. The notice of a series names only one of its days."""
+    """Return a pattern for the notice of a booking whose response was lost."""
     if "started_ms" in booking:
         return f"{CHARGERS[booking['point_id']]}: The charge has started\\."
+    name = NAMES[booking["point_id"]]
     if is_of_series(booking):
-        return f"{NAMES[booking['point_id']]}, .* {SERIES_HOUR:02}:00"
-    return f"{NAMES[booking['point_id']]}, tomorrow {time.gmtime(booking['start_ms'] // 1000).tm_hour:02}:00"
+        return f"Weekly reservation · {name}: Carried out for [1-9]"
+    if booking["trip_id"]:
+        return f"Trip · .*: (Reserved: .*{name}|This trip was booked)"
+    return f"{name} · tomorrow {time.gmtime(booking['start_ms'] // 1000).tm_hour:02}:00.*: Reserved: "
 
 
 @pytest.mark.parametrize("seed", [2, *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(3, 9))])

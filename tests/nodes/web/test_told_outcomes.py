@@ -49,7 +49,9 @@ new MutationObserver(() => document.querySelectorAll(".toast").forEach((toast) =
 """
 """Lets ``passes`` changing requests pass, holds the next at a gate, and then applies ``fault`` to all."""
 STRIP = "document.querySelector('.requests').innerText"
-SHOWN = """[...document.querySelectorAll(".requests, dialog[open], .outcome, .stop-line")].map((part) => part.innerText)"""
+SHOWN = (
+    """[...document.querySelectorAll(".requests, dialog[open], .outcome, .stop-line")].map((part) => part.innerText)"""
+)
 SAID = f"[...toasts, ...{SHOWN}].join(' | ')"
 IS_TRYING = "!!document.querySelector('.progress, .requests .pending')"
 IS_QUIET = f"underWay === 0 && !{IS_TRYING}"

@@ -1,4 +1,4 @@
-"""A request without a response is repeated only briefly, and leaves a notice in which the user decides."""
+"""A request without a response is repeated only briefly, and is then settled. A notice tells the outcome."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -11,10 +11,12 @@ from tests.nodes.web.car_park import time_ms
 from tests.nodes.web.conftest import wait_for_points
 from tests.nodes.web.driver_page import plan, press, to_tomorrow
 from tests.nodes.web.network import WebNetwork, ask, done
+from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
 MAYBE = "Not confirmed. It may have been booked."
+NO_EFFECT = "The request had no effect"
 NO_STORAGE = "Object.defineProperty(window, 'localStorage', { get() { throw new Error('blocked'); } });"
 HIDE = """() => {
     Object.defineProperty(document, "hidden", { value: true });
@@ -55,9 +57,12 @@ def lose_responses(page: Any, pattern: str) -> None:
     page.route(pattern, lambda route: (route.fetch(), route.abort()))
 
 
-def block_checks(page: Any) -> None:
-    """Keep the page from learning whether an unconfirmed booking was made."""
-    page.route("**/v1/waiting?*", lambda route: route.abort())
+def is_settling(request: Any) -> bool:
+    return bool(request.headers.get("if-match") == '"never"')
+
+
+def let_only_settling_pass(page: Any, pattern: str) -> None:
+    page.route(pattern, lambda route: route.continue_() if is_settling(route.request) else route.fallback())
 
 
 def statuses(network: WebNetwork, driver: str, collection: str = "reservations") -> list[str]:
@@ -65,24 +70,25 @@ def statuses(network: WebNetwork, driver: str, collection: str = "reservations")
     return [item["status"] for item in page["items"]]
 
 
-def test_a_notice_outlasts_a_reload_and_cancels_its_booking_only_when_pressed(
+def test_a_notice_outlasts_a_reload_and_tells_the_outcome_until_it_is_closed(
     network: WebNetwork, user: BrowserUser
 ) -> None:
     page = open_page(network, user, "point/server1.farol", "Ana")
     choose_ten(page)
     lose_responses(page, "**/v1/reservations")
-    block_checks(page)
     press(page, "Reserve")
     press(page, "Stop trying")
     page.reload()
     notice(page, MAYBE)
-    page.unroute("**/v1/waiting?*")
-    row = notice(page, "Farol um, tomorrow 10:00")
+    page.unroute("**/v1/reservations")
+    notice(page, "Reserved: Farol um.")
+    page.reload()
+    row = notice(page, "Reserved: Farol um.")
     assert_accessible(page)
     assert statuses(network, "Ana") == ["RESERVED"]
-    press_and_confirm(row.get_by_role("button", name="Cancel"))
+    row.get_by_role("button", name="Close").click()
     row.wait_for(state="detached")
-    assert statuses(network, "Ana") == ["CANCELED"]
+    assert page.evaluate("localStorage['recarga.outbox']") == "[]"
 
 
 def test_trying_again_after_30_seconds_reuses_the_key(network: WebNetwork, user: BrowserUser) -> None:
@@ -90,44 +96,84 @@ def test_trying_again_after_30_seconds_reuses_the_key(network: WebNetwork, user:
     page.clock.install()
     choose_ten(page)
     lose_responses(page, "**/v1/reservations")
-    block_checks(page)
     press(page, "Reserve")
     page.locator(".progress").get_by_text("Trying again").wait_for()
     page.clock.fast_forward(30_000)
     page.get_by_role("button", name="Try again").wait_for()
     page.unroute("**/v1/reservations")
+    page.route("**/v1/reservations", lambda route: route.abort() if is_settling(route.request) else route.continue_())
     press(page, "Try again")
     page.wait_for_selector(".note.good")
     page.locator(".requests .notice").wait_for(state="detached")
     assert statuses(network, "Bia") == ["RESERVED"]
 
 
-@pytest.mark.parametrize(("driver", "is_kept"), [("Lia", False), ("Liv", True)])
-def test_a_closed_notice_returns_with_its_booking_and_the_form_says_the_same(
-    network: WebNetwork, user: BrowserUser, driver: str, is_kept: bool
+def test_a_closed_notice_returns_with_the_outcome_and_a_late_request_books_nothing(
+    network: WebNetwork, user: BrowserUser
 ) -> None:
-    page = open_page(network, user, "point/server2.porto", driver)
+    page = open_page(network, user, "point/server2.porto", "Lia")
     choose_ten(page)
     delayed: list[Any] = []
     page.route("**/v1/reservations", lambda route: (delayed.append(route.request), route.abort()))
     press(page, "Reserve")
     press(page, "Stop trying")
-    row = notice(page, "no such booking")
-    page.locator("form .outcome").get_by_text("no such booking").wait_for()
+    row = notice(page, MAYBE)
     row.get_by_role("button", name="Close").click()
     row.wait_for(state="detached")
+    page.unroute("**/v1/reservations")
+    notice(page, NO_EFFECT)
+    page.locator("form .outcome").get_by_text(NO_EFFECT).wait_for()
 
     key = delayed[0].headers["idempotency-key"]
-    assert ask(delayed[0].url, "POST", delayed[0].post_data_json, Idempotency_Key=key).status == 201
-    row = notice(page, "The server has this booking: Porto dois")
-    page.locator("form .outcome .good").get_by_text("10:00").wait_for()
-    if is_kept:
-        row.get_by_role("button", name="Keep").click()
-        (made,) = done(f"{network.server1.url}/v1/reservations?driver_id={driver}")["items"]
-        done(f"{network.server1.url}/v1/reservations/{made['id']}", "DELETE")
-    else:
-        press_and_confirm(row.get_by_role("button", name="Cancel"))
-    page.locator("form .outcome").get_by_text("has been cancelled since" if is_kept else "no such booking").wait_for()
+    assert ask(delayed[0].url, "POST", delayed[0].post_data_json, Idempotency_Key=key).status == 409
+    assert statuses(network, "Lia") == []
+    press(page, "Try again")
+    page.wait_for_selector(".note.good")
+    assert page.locator(".requests .notice").count() == 0
+
+
+def test_trying_again_books_although_the_page_has_not_heard_that_its_key_is_settled(
+    network: WebNetwork, user: BrowserUser
+) -> None:
+    page = open_page(network, user, "point/server2.lagoa", "Liv")
+    choose_ten(page)
+    page.route("**/v1/reservations", lambda route: (is_settling(route.request) and route.fetch(), route.abort()))
+    press(page, "Reserve")
+    with page.expect_event("requestfailed", is_settling):
+        press(page, "Stop trying")
+    page.route(
+        "**/v1/reservations", lambda route: route.fallback() if is_settling(route.request) else route.continue_()
+    )
+    press(page, "Try again")
+    page.wait_for_selector(".note.good")
+    assert statuses(network, "Liv") == ["RESERVED"]
+
+
+@pytest.mark.parametrize(("status", "kind"), [(409, "outcome-lost"), (400, "precondition-invalid")])
+def test_an_outcome_that_no_node_can_tell_stays_unknown(
+    network: WebNetwork, user: BrowserUser, status: int, kind: str
+) -> None:
+    page = open_page(network, user, "point/server1.largo", "Ugo")
+    choose_ten(page)
+    refusal = {"status": status, "json": {"type": f"urn:recarga:problem:{kind}"}}
+    page.route(
+        "**/v1/reservations", lambda route: route.fulfill(**refusal) if is_settling(route.request) else route.abort()
+    )
+    press(page, "Reserve")
+    press(page, "Stop trying")
+    row = notice(page, "The server can't tell")
+    assert MAYBE in row.inner_text()
+    row.get_by_role("link", name="See my charging").wait_for()
+
+
+def test_the_page_says_that_an_older_node_has_ignored_a_version(network: WebNetwork, user: BrowserUser) -> None:
+    page = open_page(network, user, "point/server1.porto", "Vito")
+    ignored = {"recarga-ignored-parameters": "if_version"}
+    page.route(
+        "**/start?*", lambda route: route.fulfill(response=(real := route.fetch()), headers=real.headers | ignored)
+    )
+    press(page, "Charge now")
+    page.locator(".toast.bad", has_text="An older server has made this change").wait_for()
 
 
 @pytest.mark.parametrize(
@@ -138,7 +184,7 @@ def test_a_closed_notice_returns_with_its_booking_and_the_form_says_the_same(
         ("point/server2.arena", "Charge now", "sessions", "This charge was started, but has ended since."),
     ],
 )
-def test_trying_again_shows_a_booking_that_has_ended_meanwhile_as_ended(
+def test_the_outcome_shows_a_booking_that_has_ended_meanwhile_as_ended(
     network: WebNetwork, user: BrowserUser, view: str, button: str, collection: str, text: str
 ) -> None:
     driver = f"Noa-{collection}"
@@ -147,12 +193,11 @@ def test_trying_again_shows_a_booking_that_has_ended_meanwhile_as_ended(
         choose_ten(page)
     if collection == "trips":
         plan(page, "Campus dois", "Lagoa dois")
-    changes = "**/v1/{reservations,trips,points/*/start}"
+    changes = "**/v1/{reservations,trips,points/*/start?*}"
     lose_responses(page, changes)
-    page.route("**/v1/*node=*", lambda route: route.abort())  # the checks of the notice
     with page.expect_event("requestfailed", lambda request: request.method == "POST"):
         press(page, button)
-    page.locator(".progress button").dispatch_event("click")  # a charge hides its form
+    page.locator(".progress button").click()
     url = f"{network.server1.url}/v1/{collection}"
     (made,) = done(f"{url}?driver_id={driver}")["items"]
     if collection == "sessions":
@@ -160,8 +205,9 @@ def test_trying_again_shows_a_booking_that_has_ended_meanwhile_as_ended(
     else:
         done(f"{url}/{made['id']}", "DELETE")
     page.unroute(changes)
-    press(page, "Try again")
-    page.get_by_text(text).wait_for()
+    notice(page, text)
+    page.locator("form").get_by_text(text).wait_for()
+    assert page.locator(".stop").count() == 0, "a trip that was reserved leaves the planner"
     assert len(statuses(network, driver, collection)) == 1
 
 
@@ -169,7 +215,6 @@ def test_notices_leave_three_quarters_of_a_phone_to_the_page(network: WebNetwork
     page = open_page(network, user, "point/server1.lagoa", "Rita")
     choose_ten(page)
     page.route("**/v1/reservations", lambda route: route.abort())
-    block_checks(page)
     for hour in range(11, 15):
         page.get_by_label("Start", exact=True).fill(f"{hour}:00")
         press(page, "Reserve")
@@ -210,9 +255,10 @@ def test_a_notice_says_that_nothing_is_booked_also_without_storage(network: WebN
     choose_ten(page)
     page.get_by_label("Driver", exact=True).fill("Davi")
     page.route("**/v1/reservations", lambda route: route.abort())
+    let_only_settling_pass(page, "**/v1/reservations")
     press(page, "Reserve")
     press(page, "Stop trying")
-    row = notice(page, "no such booking")
+    row = notice(page, NO_EFFECT)
     row.get_by_role("button", name="Close").click()
     row.wait_for(state="detached")
     assert statuses(network, "Davi") == []
@@ -225,15 +271,15 @@ def test_a_response_that_comes_after_leaving_is_announced(network: WebNetwork, u
         with page.expect_request("**/v1/reservations"):
             press(page, "Reserve")
         page.evaluate("location.hash = '#/trip'")
-        row = notice(page, MAYBE)
-    page.locator(".toast").get_by_text("Done.").wait_for()
-    row.wait_for(state="detached")
+        notice(page, MAYBE)
+    notice(page, "Reserved: Farol dois.")
     assert statuses(network, "Eva") == ["RESERVED"]
 
 
 def test_a_charge_that_may_have_started_goes_on_and_has_a_notice(network: WebNetwork, user: BrowserUser) -> None:
     page = open_page(network, user, "point/server1.arena", "Gil")
-    lose_responses(page, "**/start")
+    lose_responses(page, "**/start?*")
+    let_only_settling_pass(page, "**/start?*")
     press(page, "Charge now")
     press(page, "Stop trying")
     notice(page, "The charge has started.").get_by_role("link").click()
@@ -243,7 +289,8 @@ def test_a_charge_that_may_have_started_goes_on_and_has_a_notice(network: WebNet
 
 def test_an_operators_change_has_a_notice(network: WebNetwork, user: BrowserUser) -> None:
     page = open_page(network, user, "operator/points", "Olga")
-    lose_responses(page, "**/v1/points/server1.campus")
+    lose_responses(page, "**/v1/points/server1.campus?if*")
+    let_only_settling_pass(page, "**/v1/points/server1.campus?if*")
     press_and_confirm(page.get_by_role("switch", name="Campus um in service"))
     press(page, "Stop trying")
     assert "Campus um" in notice(page, "It has taken effect.").inner_text()
@@ -257,6 +304,26 @@ def test_an_operators_change_that_is_never_repeated_has_a_notice_too(network: We
     notice(page, "It may have taken effect.")
     page.reload()
     assert "Otto" in notice(page, "It may have taken effect.").inner_text()
+
+
+def test_the_notice_of_an_operators_change_ends_when_the_same_change_is_confirmed(
+    network: WebNetwork, user: BrowserUser
+) -> None:
+    url = network.server1.url
+    session = done(f"{url}/v1/points/server1.praca/start", "POST", {"driver_id": "Rosa"})
+    done(f"{url}/v1/sessions/{session['id']}/stop", "POST", {"energy_wh": 10})
+    bill = wait_until(lambda: done(f"{url}/v1/bills?driver_id=Rosa")["items"])[0]
+    page = open_page(network, user, f"receipt/{bill['id']}", "Olga")
+    press(page, "Refund")
+    page.locator("#bill-reason").fill("goodwill")
+    page.locator("dialog .primary").click()
+    page.locator("dialog").nth(1).wait_for()
+    page.route("**/corrections", lambda route: route.abort(), times=1)
+    page.locator("dialog .primary").last.click()
+    row = notice(page, "It may have taken effect.")
+    page.locator("dialog .primary").click()
+    page.locator("dialog .primary").nth(1).click()
+    row.wait_for(state="detached")
 
 
 def test_a_dead_node_hides_no_other_stop_and_gets_a_trip_only_once(network: WebNetwork, user: BrowserUser) -> None:

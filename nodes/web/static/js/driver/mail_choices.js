@@ -2,12 +2,12 @@
 
 import { h } from "preact";
 import { useState } from "preact/hooks";
-import { contactPath, saveContact } from "../core/contacts.js";
+import { contactPath, readContact, saveContact } from "../core/contacts.js";
 import { t } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
 import { toastError } from "../core/problems.js";
 import { labelled, softText } from "../core/ui/elements.js";
-import { useGet, useOnChange } from "../core/ui/hooks.js";
+import { useGet, useOnChange, useRead } from "../core/ui/hooks.js";
 
 const KINDS = [
   "booked",
@@ -34,12 +34,14 @@ export function MailChoices() {
     { class: "mail" },
     h("h2", {}, t("mail.title")),
     softText(contact.email ? t("mail.to", { email: contact.email }) : t("mail.ask_operator")),
-    contact.email && h(MailKinds, { muted: contact.muted, refresh }),
+    contact.email && h(MailKinds, { contact, refresh }),
   );
 }
 
 /** A checkbox for each kind. All are disabled while a change is saved, because two requests could arrive in either order. */
-function MailKinds({ muted, refresh }) {
+function MailKinds({ contact, refresh }) {
+  const { muted } = contact;
+  const copies = useRead(["contact", driver()], () => readContact(driver()), null);
   const [change, setChange] = useState(null); // {kind, checkbox, isWanted, isSaving} of the last press
   useOnChange(change, () => change.isSaving || change.checkbox.focus());
   const isBeingToggled = (kind) => change?.isSaving && change.kind === kind;
@@ -48,8 +50,8 @@ function MailKinds({ muted, refresh }) {
     const isMuted = (other) => (other === kind ? !checkbox.checked : muted.includes(other));
     const body = { muted: KINDS.filter(isMuted) };
     setChange({ kind, checkbox, isSaving: true, isWanted: checkbox.checked });
-    await saveContact(driver(), body).catch(toastError);
-    await refresh();
+    await saveContact(contact, copies.data?.answers ?? [], body).catch(toastError);
+    await Promise.all([refresh(), copies.refresh()]);
     setChange({ kind, checkbox, isSaving: false });
   }
 

@@ -62,15 +62,16 @@ export function CardTable({ filter }) {
   return [statusNote(list), table, rest];
 }
 
-function cardButtons({ id_tag: number, status }) {
+function cardButtons(card) {
+  const { id_tag: number, status } = card;
   const isActive = status === "ACCEPTED";
   const act = (change) => () => changeCard(number, change).catch(toastError);
   const named = (key) => ({ "aria-label": t(key, { tag: number }) });
-  const toggle = (card) => saveAndTell({ ...card, status: isActive ? "BLOCKED" : "ACCEPTED" });
+  const toggle = () => saveAndTell({ ...card, status: isActive ? "BLOCKED" : "ACCEPTED" }).catch(toastError);
   return h(
     "div",
     { class: "card-actions" },
-    actionButton(h("span"), act(toggle), {
+    actionButton(h("span"), toggle, {
       role: "switch",
       class: "switch",
       "aria-checked": isActive,
@@ -81,7 +82,7 @@ function cardButtons({ id_tag: number, status }) {
   );
 }
 
-/** Change a card as it is now: another operator may have changed it since it was shown. */
+/** Open a question about a card as it is now: another operator may have changed it since it was shown. */
 async function changeCard(number, change) {
   const { cards, missing } = await findCards({ tags: [number] });
   if (cards.length > 0) await change(cards[0]);
@@ -89,9 +90,10 @@ async function changeCard(number, change) {
   else await refreshResponses();
 }
 
-async function remove({ id_tag: number, driver_id: driver }) {
+async function remove(card) {
+  const { id_tag: number, driver_id: driver } = card;
   if (await confirm(t("card.delete_ask", { tag: number, driver }), t("card.delete")))
-    tellChange(t("card.deleted", { tag: number }), await deleteCard(number), true);
+    tellChange(t("card.deleted", { tag: number }), await deleteCard(card), true);
 }
 
 /** The section of a driver's cards. */

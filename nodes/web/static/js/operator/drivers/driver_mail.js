@@ -1,9 +1,7 @@
 // A driver's mail address and staff number, for operators.
 
 import { h } from "preact";
-import { get } from "../../core/api.js";
-import { contactPath, saveContact } from "../../core/contacts.js";
-import { everywhere } from "../../core/everywhere.js";
+import { readContact, saveContact } from "../../core/contacts.js";
 import { joinWords } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { toast } from "../../core/toast.js";
@@ -20,7 +18,7 @@ const LANGUAGES = [
 
 /** The section. */
 export function DriverMail({ name }) {
-  const reading = useRead(["contact", name], () => everywhere((node) => get(contactPath(name, node))));
+  const reading = useRead(["contact", name], () => readContact(name));
   const copies = reading.data?.answers ?? [];
   const contact = contactIn(copies);
   const hasMail = copies.some((copy) => copy.has_mail);
@@ -31,7 +29,7 @@ export function DriverMail({ name }) {
   }
   const actions = [
     hasMail && contact.email && busyButton(t("mail.invite"), invite),
-    actionButton(t("mail.change"), () => editContact(name, copies)),
+    actionButton(t("mail.change"), () => editContact(name, copies), { disabled: copies.length === 0 }),
   ];
   return h(
     Section,
@@ -64,6 +62,6 @@ function editContact(name, copies) {
   };
   // Only what differs from a copy is sent: a node that wasn't read may have values that the form doesn't show.
   const differs = ([member, value]) => [contact, ...copies].some((copy) => (copy[member] ?? "") !== value);
-  const save = (values) => saveContact(name, Object.fromEntries(Object.entries(values).filter(differs)));
+  const save = (values) => saveContact(contact, copies, Object.fromEntries(Object.entries(values).filter(differs)));
   return askForFields(name, t("mail.hint"), fields, t("save"), save);
 }

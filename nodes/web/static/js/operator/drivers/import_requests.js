@@ -1,8 +1,9 @@
 // Requests that carry out an import of drivers. They only add what is missing, so an import can be repeated.
 
-import { allItems, call, query } from "../../core/api.js";
+import { allItems, call, get, query } from "../../core/api.js";
 import { contactPath } from "../../core/contacts.js";
 import { changeEverywhere, everywhere } from "../../core/everywhere.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 import { missingError } from "../../core/problems.js";
 import { mailInvitation } from "./invite_dialog.js";
 
@@ -25,10 +26,12 @@ export async function writeDrivers(drivers) {
 async function addContacts(node, drivers) {
   const contacts = await allItems("/v1/contacts", { node });
   for (const driver of drivers) {
-    const contact = contacts.find((known) => known.driver_id === driver.driver_id);
-    const lacking = ["email", "staff_number"].filter((member) => driver[member] && !contact?.[member]);
+    if (!driver.email && !driver.staff_number) continue;
+    const path = contactPath(driver.driver_id, node);
+    const contact = contacts.find((known) => known.driver_id === driver.driver_id) ?? (await get(path));
+    const lacking = ["email", "staff_number"].filter((member) => driver[member] && !contact[member]);
     const body = Object.fromEntries(lacking.map((member) => [member, driver[member]]));
-    if (lacking.length > 0) await call("PATCH", contactPath(driver.driver_id, node), { body });
+    if (lacking.length > 0) await call("PATCH", ifVersion(path, contact.version), { body });
   }
 }
 
@@ -51,7 +54,7 @@ async function addMemberships(node, drivers) {
     const listed = drivers.filter((driver) => driver.groups.includes(name)).map((driver) => driver.driver_id);
     const members = [...new Set([...group.drivers, ...listed])];
     if (members.length > group.drivers.length)
-      await call("PUT", `/v1/groups/${node}.${name}?if_version=${group.version}`, { body: { drivers: members } });
+      await call("PUT", ifVersion(`/v1/groups/${node}.${name}`, group.version), { body: { drivers: members } });
   }
 }
 

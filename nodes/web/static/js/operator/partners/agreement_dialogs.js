@@ -4,22 +4,27 @@ import { call, get, Problem, query } from "../../core/api.js";
 import { everywhere, partlyText } from "../../core/everywhere.js";
 import { duration, joinWords } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 import { explain } from "../../core/problems.js";
 import { askForFields, confirm } from "../../core/ui/dialog.js";
 
 const OFFLINE_CARDS_S = [0, 3_600, 86_400, 604_800];
 
 /**
- * Send a request about a partner to each node. If one fails, the others are still changed, and the error names it. The
- * requests are idempotent, so the operator can repeat them all.
+ * Send a request about a partner to each node. `versions` has the agreement as the operator saw it, by node, and follows
+ * the changes. If one node fails, the others are still changed, and the error names it, so that the operator can repeat all.
  */
-async function atEach(nodes, method, partner, body) {
-  const send = (node) =>
-    call(method, `/v1/partners/${partner}${query({ node })}`, { body }).catch((error) => {
+async function atEach(versions, method, partner, body) {
+  async function send(node) {
+    const path = ifVersion(`/v1/partners/${partner}${query({ node })}`, versions.get(node));
+    try {
+      versions.set(node, (await call(method, path, { body })).data.version);
+    } catch (error) {
       const hasNothingToEnd = method === "DELETE" && error.kind === "unknown-partner";
       if (!hasNothingToEnd) throw error;
-    });
-  const result = await everywhere(send, nodes);
+    }
+  }
+  const result = await everywhere(send, [...versions.keys()]);
   if (result.missing.length === 0) return true;
   const refusal = result.missing.find(({ reason }) => reason === "refused")?.error;
   const why = refusal && (refusal.body.errors?.[0].message ?? explain(refusal));
@@ -29,10 +34,16 @@ async function atEach(nodes, method, partner, body) {
 const offlineText = (seconds) =>
   seconds === 0 ? t("partners.refuse") : t("partners.accept_for", { span: duration(seconds * 1000) });
 
-/** Ask for the terms, beginning with those of the node `at`, and state them at all `nodes`. */
-export async function editAgreement(partner, name, nodes, at) {
+/** Ask for the terms, beginning with those of the node `at`, and state them at all nodes of `versions`. */
+export async function editAgreement(partner, name, versions, at) {
   const [partners, groups] = await Promise.all(["partners", "groups"].map((kind) => get(`/v1/${kind}`, { node: at })));
-  const { own = null, theirs = null, group = null } = partners.items.find(({ node }) => node === partner) ?? {};
+  const {
+    own = null,
+    theirs = null,
+    group = null,
+    version = 0,
+  } = partners.items.find(({ node }) => node === partner) ?? {};
+  versions.set(at, version);
   const field = (id, options, value, check) => ({ id, label: t(`partners.${id}`), options, value, check });
   // A new agreement begins with what the partner has offered, or else with both directions.
   const proposed = [own, theirs && { send_drivers: theirs.accept_drivers, accept_drivers: theirs.send_drivers }].find(
@@ -49,14 +60,14 @@ export async function editAgreement(partner, name, nodes, at) {
     group: field("group", groupOptions, group),
     offline_cards_s: field("offline_cards_s", offlineOptions, offlineS, (text) => ({ value: Number(text) })),
   };
-  const hint = t("partners.hint", { nodes: nodes.join(", "), partner });
+  const hint = t("partners.hint", { nodes: [...versions.keys()].join(", "), partner });
   await askForFields(t("partners.with", { name }), hint, fields, t("save"), (body) =>
-    atEach(nodes, "PUT", partner, body),
+    atEach(versions, "PUT", partner, body),
   );
 }
 
-/** End an agreement at all `nodes`, if the operator confirms it. */
-export async function endAgreement(partner, name, nodes) {
+/** End an agreement at all nodes of `versions`, if the operator confirms it. */
+export async function endAgreement(partner, name, versions) {
   if (await confirm(t("partners.end_ask", { name }), t("partners.end"), t("cancel"), null, "danger"))
-    await atEach(nodes, "DELETE", partner);
+    await atEach(versions, "DELETE", partner);
 }

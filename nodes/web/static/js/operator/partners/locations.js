@@ -40,15 +40,14 @@ export function LocationsSection({ ownNodes, atNode }) {
 }
 
 async function changeLocation({ id, node }) {
-  const { definition } = await get(pathOf(id, node));
-  await editLocation(node, definition, { value: id, readOnly: true });
+  await editLocation(node, await get(pathOf(id, node)), { value: id, readOnly: true });
 }
 
 function addLocation(node, locations) {
   const takenIds = locations.filter((location) => location.node === node).map(({ id }) => id.toUpperCase());
   const check = (text) =>
     takenIds.includes(text.trim().toUpperCase()) ? { flaw: t("locations.taken") } : needed(text);
-  return editLocation(node, { evses: [] }, { check });
+  return editLocation(node, { definition: { evses: [] }, version: 0 }, { check });
 }
 
 function pointNames({ definition }) {
@@ -56,7 +55,7 @@ function pointNames({ definition }) {
 }
 
 /** Ask for a location, beginning with its `former` definition, and publish it. `idProps` are those of the field for its id. */
-function editLocation(node, former, idProps) {
+function editLocation(node, { definition: former, version }, idProps) {
   const field = (name, props) => ({ id: `location-${name}`, label: t(`locations.field.${name}`), ...props });
   const text = (name, check, placeholder) => field(name, { value: former[name], check, placeholder });
   const checkbox = (name, value) => field(name, { type: "checkbox", look: "choices", value });
@@ -90,7 +89,7 @@ function editLocation(node, former, idProps) {
       body.energy_mix = { ...former.energy_mix, is_green_energy: green };
     if (alwaysOpen) body.opening_times = { ...former.opening_times, twentyfourseven: true, regular_hours: null };
     else if (wasAlwaysOpen) body.opening_times = null;
-    return call("PUT", pathOf(id, node), { body });
+    return call("PUT", ifVersion(pathOf(id, node), version), { body });
   }
 
   return askForFields(t("locations.publish"), t("locations.hint"), fields, t("save"), save);

@@ -39,14 +39,14 @@ export function partyCell({ ocpi, accepts_drivers: acceptsDrivers }) {
 }
 
 /** Return the buttons of a party at the own node `at`. */
-export function partyButtons({ node: id, name, at, ocpi }) {
+export function partyButtons({ node: id, name, at, ocpi, version }) {
   async function resend() {
     await call("POST", pathOf(id, "/ocpi/repetitions", at));
     toast(t("party.resent"));
   }
   async function end() {
     if (await confirm(t("party.end_ask", { name }), t("partners.end"), t("cancel"), null, "danger"))
-      await call("DELETE", pathOf(id, "", at));
+      await call("DELETE", ifVersion(pathOf(id, "", at), version));
   }
   const button = (key, act) => busyButton(t(key), act);
   return [
@@ -76,7 +76,9 @@ export async function connectParty(node) {
   const fields = connectionFields(groups.items);
   if (company.party) delete fields.party;
   const answer = await askForFields(t("party.connect"), t("party.hint"), fields, t("party.submit"), async (values) => {
-    if (values.party) await call("PUT", `/v1/company${query({ node })}`, { body: { party: values.party } });
+    const path = ifVersion(`/v1/company${query({ node })}`, company.version);
+    // The next press names the new version, if the connection fails.
+    if (values.party) Object.assign(company, (await call("PUT", path, { body: { party: values.party } })).data);
     const options = { body: connectionBody(values), timeoutMs: CONNECT_MS };
     return (await call("POST", pathOf(values.id, "/ocpi", node), options)).data;
   });

@@ -5,6 +5,7 @@ import { address } from "../../core/address.js";
 import { call, query } from "../../core/api.js";
 import { joinFacts, money } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 import { companyOf } from "../../core/point_store.js";
 import { dateTime, energyOf, owedText, useMonth } from "../../core/ui/charge_parts.js";
 import { DataTable, tableColumn } from "../../core/ui/data_table.js";
@@ -105,7 +106,10 @@ function BillsSection({ filters }) {
 function disputeCell(bill, { node, side }) {
   const mayAct = side === "payable" && bill.kind === "bill" && bill.replaced_by === null;
   const isDisputed = bill.dispute !== null;
-  const path = `/v1/statements/disputes/${bill.id}${query({ node, issued_ms: bill.issued_ms })}`;
+  const path = ifVersion(
+    `/v1/statements/disputes/${bill.id}${query({ node, issued_ms: bill.issued_ms })}`,
+    bill.dispute_version,
+  );
   const act = () => (isDisputed ? withdraw : dispute)(bill, path);
   return h(
     "div",

@@ -4,6 +4,7 @@ import { h } from "preact";
 import { call, get, query } from "../../core/api.js";
 import { everywhere } from "../../core/everywhere.js";
 import { t } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 import { toast } from "../../core/toast.js";
 import { DataTable, tableColumn } from "../../core/ui/data_table.js";
 import { askForFields } from "../../core/ui/dialog.js";
@@ -45,7 +46,7 @@ async function rename(node, company) {
     address: field("address", t("new.address"), 300),
     tax_number: field("tax_number", t("receipt.tax_number"), 60),
   };
-  const save = (body) => call("PUT", pathAt(node), { body });
+  const save = (body) => call("PUT", ifVersion(pathAt(node), company.version), { body });
   if (await askForFields(t("points.rename_of", { node }), t("points.company_file"), fields, t("points.save"), save))
     toast(t("points.renamed"));
 }

@@ -1,6 +1,7 @@
 // A point's price with more decimals than its currency has, such as 0.289, is a tariff with only that price.
 
 import { call, get } from "../../core/api.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 
 /** Whether a version of a tariff has nothing but a price per kWh. */
 export const isOnlyPrice = (version) =>
@@ -16,7 +17,7 @@ export async function tariffOfPrice(node, price, currency) {
     const name = number === 1 ? stem : `${stem}-${number}`;
     const known = items.find((each) => each.name === name);
     if (known === undefined)
-      await call("PUT", `/v1/tariffs/${node}.${name}?if_version=0`, { body: { currency, energy: price } });
+      await call("PUT", ifVersion(`/v1/tariffs/${node}.${name}`, 0), { body: { currency, energy: price } });
     if (known === undefined || (isOnlyPrice(known) && known.short_form.energy === price)) return name;
   }
 }

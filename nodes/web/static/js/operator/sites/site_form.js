@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { call } from "../../core/api.js";
 import { compareTexts, joinFacts, power } from "../../core/format.js";
 import { t, tOrNull } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 import { points } from "../../core/point_store.js";
 import { matches } from "../../core/point_text.js";
 import { refreshResponses } from "../../core/responses.js";
@@ -136,7 +137,7 @@ async function saveSite(site, values, inputs) {
   const changes = Object.entries(typed).filter(([name]) => differs(name, typed));
   const seen = changes.some(([name]) => differs(name, base)) ? site : base;
   const body = { ...base, ...Object.fromEntries(changes) };
-  const { data: saved } = await call("PUT", `/v1/sites/${id}?if_version=${seen.version ?? 0}`, { body });
+  const { data: saved } = await call("PUT", ifVersion(`/v1/sites/${id}`, seen.version), { body });
   await refreshResponses();
   toast(t("site.saved", { name: saved.name }));
   return saved;

@@ -31,7 +31,7 @@ export function SiteList({ wantedId = lastChosenId }) {
 
   async function onGone() {
     await reading.refresh();
-    if (document.activeElement === document.body) addButton.current?.focus({ preventScroll: true });
+    if (document.activeElement.matches("body, [data-holds-focus]")) addButton.current?.focus({ preventScroll: true });
   }
 
   const labels = siteLabels(sites);

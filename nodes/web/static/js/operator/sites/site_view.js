@@ -7,6 +7,7 @@ import { readLimit } from "../../core/amounts.js";
 import { call } from "../../core/api.js";
 import { duration, joinFacts, joinWords, power, windowText } from "../../core/format.js";
 import { t, tOrNull } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 import { explain, toastError } from "../../core/problems.js";
 import { refreshSoon } from "../../core/responses.js";
 import { now } from "../../core/server_time.js";
@@ -70,15 +71,17 @@ function factsOf(site) {
 
 /** The temporary limits that haven't ended, each with a button that lifts it. */
 function GridLimits({ site, onLifted }) {
-  async function lift(name) {
+  async function lift(name, version) {
     if (name !== LIMIT_NAME && !(await confirm(t("site.lift_ask", { name }), t("site.lift")))) return;
-    await call("DELETE", `/v1/sites/${site.id}/limits/${name}`).then(onLifted, toastError);
+    await call("DELETE", ifVersion(`/v1/sites/${site.id}/limits/${name}`, version)).then(onLifted, toastError);
   }
-  function row({ name, limit_w: limitW, limit_a: limitA, start_ms: startMs, end_ms: endMs }) {
+  function row({ name, version, limit_w: limitW, limit_a: limitA, start_ms: startMs, end_ms: endMs }) {
     const amount = [limitW !== null && power(limitW), limitA !== null && amperes(limitA)].filter(Boolean).join(", ");
     const when = windowText(startMs, endMs, zoneOf(site));
     const text = joinWords([t("site.lowered", { amount, when }), name !== LIMIT_NAME && `(${name})`]);
-    const button = linkButton(t("site.lift"), () => lift(name), { "aria-label": `${t("site.lift")}: ${text}` });
+    const button = linkButton(t("site.lift"), () => lift(name, version), {
+      "aria-label": `${t("site.lift")}: ${text}`,
+    });
     return h("li", { key: name, class: "small" }, h("span", {}, text), button);
   }
   return h("ul", { class: "unassigned" }, site.grid_limits.filter(({ end_ms: endMs }) => endMs > now()).map(row));
@@ -97,7 +100,8 @@ function askForLimit(site) {
   };
   function save({ limit_w: limitW, end: minutes }) {
     const body = { limit_w: limitW, end_ms: Math.round(now()) + minutes * 60_000 };
-    return call("PUT", `/v1/sites/${site.id}/limits/${LIMIT_NAME}`, { body });
+    const seen = site.grid_limits.find((limit) => limit.name === LIMIT_NAME && limit.end_ms > now());
+    return call("PUT", ifVersion(`/v1/sites/${site.id}/limits/${LIMIT_NAME}`, seen?.version), { body });
   }
   return askForFields(t("site.lower"), t("site.lower_hint"), fields, t("save"), save);
 }
@@ -105,7 +109,7 @@ function askForLimit(site) {
 async function remove(site, onGone) {
   const question = t(hasLimit(site) ? "site.delete_ask" : "site.delete_line_ask", { name: site.name });
   if (!(await confirm(question, t("station.delete")))) return;
-  await call("DELETE", `/v1/sites/${site.id}`);
+  await call("DELETE", ifVersion(`/v1/sites/${site.id}`, site.version));
   toast(t("site.deleted", { name: site.name }));
   onGone();
 }

@@ -3,6 +3,7 @@
 import { call, query } from "../../core/api.js";
 import { listEverywhere } from "../../core/everywhere.js";
 import { compareTexts } from "../../core/format.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 
 const COMMAND_MS = 70_000; // nodes give a station 30 s to respond, and as long for a call before
 export const CARD_TAG = /^[ -~]{1,36}$/; // of a trimmed text
@@ -28,13 +29,13 @@ export async function readStations(nodes = null) {
 
 /** Accept or reject a station, or change the points of its connectors. */
 export async function changeStation(station, body) {
-  await call("PUT", stationPath(station, "", { if_version: station.version ?? 0 }), { body, ...patient });
+  await call("PUT", ifVersion(stationPath(station), station.version), { body, ...patient });
   return null;
 }
 
 /** Delete a station; with `force`, even if it may have energy to report. */
 export async function deleteStation(station, force) {
-  await call("DELETE", stationPath(station) + (force ? "&force=true" : ""), patient);
+  await call("DELETE", ifVersion(stationPath(station, "", { force: force || null }), station.version), patient);
   return null;
 }
 

@@ -5,6 +5,7 @@ import { call, get } from "../../core/api.js";
 import { tariffLine } from "../../core/estimate.js";
 import { formatter, joinFacts } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 import { askForFields, closingButton, Dialog, openDialog } from "../../core/ui/dialog.js";
 import { buttonRow, smallText } from "../../core/ui/elements.js";
 import { tag } from "../../core/ui/page_parts.js";
@@ -75,7 +76,7 @@ export function editGroup({ node, groups }, group) {
       if (driver === null) return null;
       drivers.add(driver);
     }
-    const path = `/v1/groups/${node}.${name}?if_version=${group?.version ?? 0}`;
+    const path = ifVersion(`/v1/groups/${node}.${name}`, group?.version);
     return (await call("PUT", path, { body: { drivers: [...drivers], points } })).data;
   }
   return askForFields(group?.name ?? t("groups.new"), null, fields, t("save"), save);

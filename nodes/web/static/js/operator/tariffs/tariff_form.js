@@ -5,6 +5,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { call, get, query } from "../../core/api.js";
 import { tariffLine } from "../../core/estimate.js";
 import { t } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 import { points } from "../../core/point_store.js";
 import { FormDialog, openDialog } from "../../core/ui/dialog.js";
 import { errorText, linkButton, smallText, softText, stack } from "../../core/ui/elements.js";
@@ -71,7 +72,7 @@ function TariffDialog({ node, tariffs, groups, tariff, zone, inputs }) {
     }
     const chosen = groups.map((group) => [group.name, values[`groups.${group.name}`]]).filter(([, other]) => other);
     const body = { groups: Object.fromEntries(chosen), ...definitionOf(values, form) };
-    return (await call("PUT", `/v1/tariffs/${node}.${name}?if_version=${present?.version ?? 0}`, { body })).data;
+    return (await call("PUT", ifVersion(`/v1/tariffs/${node}.${name}`, present?.version), { body })).data;
   }
 
   const others = tariffs.filter((each) => each.name !== tariff?.name);

@@ -8,6 +8,7 @@ import { tariffLine } from "../../core/estimate.js";
 import { everywhere } from "../../core/everywhere.js";
 import { joinFacts } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 import { nameOfPoint } from "../../core/point_store.js";
 import { explain } from "../../core/problems.js";
 import { refreshResponses } from "../../core/responses.js";
@@ -81,11 +82,11 @@ function catalogSection(kind, create, cards) {
 }
 
 /** Return the card of a tariff or group, with a button that deletes it. */
-function catalogCard(kind, node, name, texts, buttons) {
+function catalogCard(kind, node, { name, version }, texts, buttons) {
   const [firstLine, ...details] = texts;
   async function remove() {
     if (await confirm(t(`${kind}.delete_ask`, { name }), t("station.delete")))
-      await call("DELETE", `/v1/${kind}/${node}.${name}`);
+      await call("DELETE", ifVersion(`/v1/${kind}/${node}.${name}`, version));
   }
   const label = { "aria-label": t("card.delete_of", { tag: name }) };
   const removeButton = iconButton("trash", t("station.delete"), reporting(remove), label);
@@ -116,7 +117,7 @@ function Tariffs({ catalog }) {
     if (earlier !== null) await edit(tariff, earlier);
   }
   const card = (tariff) =>
-    catalogCard("tariffs", catalog.node, tariff.name, tariffLines(tariff, catalog.tariffs), [
+    catalogCard("tariffs", catalog.node, tariff, tariffLines(tariff, catalog.tariffs), [
       button(t("site.change"), () => edit(tariff)),
       button(t("tariffs.assign"), () => assignTariff(catalog.node, tariff)),
       button(t("tariffs.versions"), () => reuseVersion(tariff)),
@@ -147,7 +148,7 @@ function Groups({ catalog }) {
     catalogCard(
       "groups",
       catalog.node,
-      group.name,
+      group,
       groupLines(group),
       button(t("site.change"), () => edit(group)),
     );
