@@ -192,7 +192,7 @@ def assert_is_fresh(page: Any, name: str) -> None:
 
 def leave_a_request_open(page: Any) -> None:
     """Ask for a charge that reaches no node, from any tab."""
-    page.context.route("**/start", lambda route: route.abort())
+    page.context.route("**/start?*", lambda route: route.abort())
     page.evaluate("location.hash = '#/point/server1.farol'")
     page.get_by_role("button", name="Charge now").click()
     page.get_by_role("button", name="Stop trying").first.wait_for()

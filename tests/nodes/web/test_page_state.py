@@ -101,7 +101,7 @@ def test_cancelled_days_bury_no_receipt_and_the_focus_stays_in_the_page(scene: S
     page = open_view(user, scene, "mine")
     press_and_confirm(page.get_by_role("button", name="Cancel", exact=True))
     page.locator(".past").nth(7).wait_for()
-    assert "Receipt" in page.locator(".past").nth(2).inner_text()
+    assert "kWh" in page.locator(".past").nth(2).inner_text()
     wait_until(page, "document.activeElement.matches('main *')")
 
 
@@ -150,7 +150,7 @@ def test_a_number_selects_no_point_by_its_connector_and_saving_shows_its_progres
     scene: Scene, user: BrowserUser
 ) -> None:
     for number in range(3, 15):
-        scene.send("POST", "points", point(f"server2.street-{number}", f"Street {number}"))
+        scene.send("POST", "points", point(f"server2.street-{number}", f"Street {number}", location={}))
     scene.send("PUT", "tariffs/server2.street", TARIFF)
     waiting.wait_until(lambda: scene.read("points/server2.street-14"))
     page = open_view(user, scene, "operator/tariffs/server2")
@@ -158,9 +158,9 @@ def test_a_number_selects_no_point_by_its_connector_and_saving_shows_its_progres
     page.locator("dialog input[type=search]").fill("street 2")
     press(page, "Select all")
     held: list[Any] = []
-    page.route("**/v1/points/*?if_version=*", lambda route: held.append(route))
+    page.route("**/v1/points/*?if_version=*", lambda route: held.append(route))  # noqa: PLW0108 - Playwright takes no builtin
     press(page, "Save")
-    page.get_by_text("Saving 1 of 1").wait_for()
+    page.get_by_text("Saving 1 of 1 ").wait_for()
     waiting.wait_until(lambda: page.wait_for_timeout(20) or held)
     assert "server2.street-12" in held[0].request.url
     held[0].continue_()

@@ -152,7 +152,7 @@ def play(network: WebNetwork, user: BrowserUser, scene: Scene, wish: Press, faul
     """Press, let the fault hit all changing requests after the first ``passes``, end the fault, and judge."""
     page = user.open(scene.url, "/ui/", zone="UTC", driver=scene.name, expects=is_connection_error)
     delayed: list[dict[str, Any]] = []
-    page.expose_function("logDelay", lambda request: delayed.append(request))
+    page.expose_function("logDelay", lambda request: delayed.append(request))  # noqa: PLW0108 - Playwright takes no builtin
     page.add_init_script(NETWORK)
     page.clock.install()
     page.goto(f"{scene.url}/ui/?{passes}#/{wish.view}")

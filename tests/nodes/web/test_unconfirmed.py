@@ -311,9 +311,10 @@ def test_the_notice_of_an_operators_change_ends_when_the_same_change_is_confirme
 ) -> None:
     url = network.server1.url
     session = done(f"{url}/v1/points/server1.praca/start", "POST", {"driver_id": "Rosa"})
-    done(f"{url}/v1/sessions/{session['id']}/stop", "POST", {"energy_wh": 10})
+    done(f"{url}/v1/sessions/{session['id']}/stop", "POST", {})
     bill = wait_until(lambda: done(f"{url}/v1/bills?driver_id=Rosa")["items"])[0]
-    page = open_page(network, user, f"receipt/{bill['id']}", "Olga")
+    paid = done(f"{url}/v1/bills/{bill['id']}/corrections", "POST", {"energy_wh": 1_000, "reason": "meter"})["bill"]
+    page = open_page(network, user, f"receipt/{paid['id']}", "Olga")
     press(page, "Refund")
     page.locator("#bill-reason").fill("goodwill")
     page.locator("dialog .primary").click()

@@ -17,12 +17,12 @@ import { inform } from "../core/ui/dialog.js";
 import { buttonLink, buttonRow, caption, cardBody, linkTo, smallText } from "../core/ui/elements.js";
 import { useClock } from "../core/ui/hooks.js";
 import { icon, warningNote } from "../core/ui/icons.js";
+import { placeName, positionText, wantedTime } from "../core/waiting.js";
 import { areBookingsComplete, unavailableNodes } from "./bookings.js";
 import { moveButton } from "./move_dialog.js";
 import { needsText } from "./needs_fields.js";
 import { isAffected } from "./notices.js";
 import { useRequestButton } from "./request_buttons.js";
-import { placeName, positionText, wantedTime } from "./waiting.js";
 
 /** Return the card of a reservation or a place in line. */
 export const bookingCard = (booking) =>

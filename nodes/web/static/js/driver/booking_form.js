@@ -22,6 +22,7 @@ import {
 } from "../core/ui/elements.js";
 import { useOnChange, useRead } from "../core/ui/hooks.js";
 import { icon } from "../core/ui/icons.js";
+import { isAtHome } from "../core/waiting.js";
 import { isElsewhere, midnight, zoneOf } from "../core/zones.js";
 import { BookingOutcome, useReserving } from "./booking_request.js";
 import { bookings } from "./bookings.js";
@@ -34,7 +35,6 @@ import { useNeeds } from "./needs_fields.js";
 import { askToRepeat } from "./series_dialogs.js";
 import { pointsLike, useFullWindows, versionOf } from "./site_calendar.js";
 import { addStop } from "./trips/trip_draft.js";
-import { isAtHome } from "./waiting.js";
 import { useWindowFields, windowOf } from "./window_fields.js";
 
 const LENGTH_MS = 3_600_000; // until the user chooses another

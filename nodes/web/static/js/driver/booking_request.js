@@ -12,13 +12,13 @@ import { now } from "../core/server_time.js";
 import { linkTo, primaryButton } from "../core/ui/elements.js";
 import { icon, warningNote } from "../core/ui/icons.js";
 import { failureText, Progress, useRequest } from "../core/ui/progress.js";
+import { placeName, positionText, WAITABLE } from "../core/waiting.js";
 import { zoneOf } from "../core/zones.js";
 import { asStored } from "./bookings.js";
 import { acceptsAnyPoint, otherPrices } from "./dearer_points.js";
 import { explainRefusal, ownObstacle } from "./own_booking.js";
 import { failureNote } from "./request_buttons.js";
 import { useMovingStart } from "./start_now.js";
-import { placeName, positionText, WAITABLE } from "./waiting.js";
 import { catchUp, windowOf } from "./window_fields.js";
 
 /** The refusals of the opened point after which another point of its site may serve. */

@@ -10,6 +10,7 @@ import { now } from "../core/server_time.js";
 import { actionButton, buttonLink, buttonRow, linkTo, softText } from "../core/ui/elements.js";
 import { useGet, useOnChange, useRead } from "../core/ui/hooks.js";
 import { emptyState } from "../core/ui/icons.js";
+import { beginning } from "../core/waiting.js";
 import { bookingCard, groupTrips, TripCard } from "./booking_cards.js";
 import { areBookingsComplete, bookings, refreshBookings, unavailableNodes, waitingEntries } from "./bookings.js";
 import { PastRow, useHistory } from "./history.js";
@@ -17,7 +18,6 @@ import { MailChoices } from "./mail_choices.js";
 import { groupSeries, SeriesCard } from "./series_card.js";
 import { askForDaysOff } from "./series_dialogs.js";
 import { SessionCard } from "./session_card.js";
-import { beginning } from "./waiting.js";
 
 const TRIPS_MAX = 100;
 const STOP_NOTE_MS = 86_400_000; // later an unconfirmed stop is only marked in the history

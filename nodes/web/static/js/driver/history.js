@@ -7,8 +7,8 @@ import { t, tOrNull } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
 import { nameOfPoint, zoneAt } from "../core/point_store.js";
 import { useGet, useOnChange } from "../core/ui/hooks.js";
+import { beginning, placeName, wantedTime } from "../core/waiting.js";
 import { bookings } from "./bookings.js";
-import { beginning, placeName, wantedTime } from "./waiting.js";
 
 const HISTORY_MOST = 40;
 const CANCELLED_FIRST = 2; // the further days of a cancelled series come last, or they would bury the receipts

@@ -5,12 +5,12 @@ import { useState } from "preact/hooks";
 import { day, time } from "../core/format.js";
 import { t } from "../core/i18n.js";
 import { now } from "../core/server_time.js";
+import { cancelSeveral, showResults } from "../core/ui/cancel_several.js";
 import { actionButton, buttonRow, cardBody, outcomeArea, smallText } from "../core/ui/elements.js";
 import { Progress, useRequest } from "../core/ui/progress.js";
+import { placeName, pointOf, zoneOfBooking } from "../core/waiting.js";
 import { bookingCard } from "./booking_cards.js";
-import { cancelSeveral, showResults } from "./cancel_several.js";
 import { isAffected } from "./notices.js";
-import { placeName, pointOf, zoneOfBooking } from "./waiting.js";
 
 const SERIES_DAYS_MIN = 3; // two bookings at the same hours are often a coincidence
 const SOON_MS = 3 * 86_400_000;

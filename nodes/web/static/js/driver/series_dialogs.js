@@ -8,16 +8,16 @@ import { t } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
 import { problemOf } from "../core/request_kinds.js";
 import { now } from "../core/server_time.js";
+import { cancelSeveral, dayLine, dayList, showResults } from "../core/ui/cancel_several.js";
 import { FormDialog, inform, openDialog } from "../core/ui/dialog.js";
 import { actionButton, errorText, labelled, outcomeArea, smallText } from "../core/ui/elements.js";
 import { Field, FormError, flawText, needed, useField, useForm } from "../core/ui/form.js";
 import { Progress, progressOrFailure, useRequest } from "../core/ui/progress.js";
+import { beginning, placeName, positionText, wantedTime, zoneOfBooking } from "../core/waiting.js";
 import { midnight, zoneOf } from "../core/zones.js";
 import { areBookingsComplete, bookings, refreshBookings } from "./bookings.js";
 import { dateText } from "./calendar.js";
-import { cancelSeveral, dayLine, dayList, showResults } from "./cancel_several.js";
 import { explainRefusal } from "./own_booking.js";
-import { beginning, placeName, positionText, wantedTime, zoneOfBooking } from "./waiting.js";
 
 const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 const WORKDAYS = WEEKDAYS.slice(0, 5);

@@ -7,13 +7,13 @@ import { t } from "../../core/i18n.js";
 import { submit } from "../../core/outbox.js";
 import { nameOfPoint } from "../../core/point_store.js";
 import { silenceText } from "../../core/problems.js";
+import { cancelSeveral, showResults } from "../../core/ui/cancel_several.js";
 import { DataTable, tableColumn } from "../../core/ui/data_table.js";
 import { actionButton } from "../../core/ui/elements.js";
 import { useRead } from "../../core/ui/hooks.js";
 import { Section, statusNote } from "../../core/ui/page_parts.js";
+import { pointOf } from "../../core/waiting.js";
 import { zoneOf } from "../../core/zones.js";
-import { cancelSeveral, showResults } from "../../driver/cancel_several.js";
-import { pointOf } from "../../driver/waiting.js";
 
 const MOST = 500;
 const POLL_MS = 5_000;

@@ -4,6 +4,7 @@ import { h } from "preact";
 import { allItems, call, get, query } from "../../core/api.js";
 import { everywhere } from "../../core/everywhere.js";
 import { t } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 import { nameOfPoint } from "../../core/point_store.js";
 import { DataTable, tableColumn } from "../../core/ui/data_table.js";
 import { askForFields } from "../../core/ui/dialog.js";

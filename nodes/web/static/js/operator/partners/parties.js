@@ -4,6 +4,7 @@ import { h } from "preact";
 import { allItems, call, get, query } from "../../core/api.js";
 import { joinFacts } from "../../core/format.js";
 import { t, tOrNull } from "../../core/i18n.js";
+import { ifVersion } from "../../core/if_unchanged.js";
 import { toast } from "../../core/toast.js";
 import { askForFields, confirm, inform } from "../../core/ui/dialog.js";
 import { caption, stack } from "../../core/ui/elements.js";

@@ -16,8 +16,8 @@ import { smallText } from "../../core/ui/elements.js";
 import { FormError, useFields } from "../../core/ui/form.js";
 import { askAgain, OUTDATED } from "../../core/ui/present_booking.js";
 import { progressOrFailure, useRequest } from "../../core/ui/progress.js";
+import { placeName } from "../../core/waiting.js";
 import { localText, timesOf } from "../../core/zones.js";
-import { placeName } from "../../driver/waiting.js";
 import { pointTrouble } from "./day_chart.js";
 
 const MINUTE_MS = 60_000;

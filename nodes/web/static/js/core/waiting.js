@@ -1,10 +1,10 @@
 // Places in line beside reservations: who may wait, and the place and the time of either.
 
-import { capital, duration, moment, windowText } from "../core/format.js";
-import { t } from "../core/i18n.js";
-import { mayManage } from "../core/identity.js";
-import { nameOfPoint, points } from "../core/point_store.js";
-import { zoneOf } from "../core/zones.js";
+import { capital, duration, moment, windowText } from "./format.js";
+import { t } from "./i18n.js";
+import { mayManage } from "./identity.js";
+import { nameOfPoint, points } from "./point_store.js";
+import { zoneOf } from "./zones.js";
 
 /** The refusals after which a driver can wait. */
 export const WAITABLE = ["site-full", "window-taken", "others-waiting"];

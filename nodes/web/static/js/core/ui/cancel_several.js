@@ -1,15 +1,15 @@
 // Cancels several reservations and places in line by one request: the question, and the result for each booking.
 
 import { h } from "preact";
-import { isUnknowable } from "../core/api.js";
-import { t } from "../core/i18n.js";
-import { isOutdated } from "../core/if_unchanged.js";
-import { explain, explainOutcome } from "../core/problems.js";
-import { cancellationOfSeveral, problemOf } from "../core/request_kinds.js";
-import { confirm, inform } from "../core/ui/dialog.js";
-import { stack } from "../core/ui/elements.js";
-import { changeNote, changeText, readPresent } from "../core/ui/present_booking.js";
-import { placeName, wantedTime, zoneOfBooking } from "./waiting.js";
+import { isUnknowable } from "../api.js";
+import { t } from "../i18n.js";
+import { isOutdated } from "../if_unchanged.js";
+import { explain, explainOutcome } from "../problems.js";
+import { cancellationOfSeveral, problemOf } from "../request_kinds.js";
+import { placeName, wantedTime, zoneOfBooking } from "../waiting.js";
+import { confirm, inform } from "./dialog.js";
+import { stack } from "./elements.js";
+import { changeNote, changeText, readPresent } from "./present_booking.js";
 
 /** Return a line of a `dayList`. `kind` is `booked`, `waiting`, `refused` or null. */
 export const dayLine = (title, text, kind = null) => h("li", { class: kind }, h("strong", {}, title), text);
