@@ -1,6 +1,7 @@
 """A page changes a booking only as its user saw it, and otherwise shows the present booking and asks again."""
 
 import re
+import time
 from collections.abc import Iterator
 from contextlib import ExitStack
 from functools import partial
@@ -14,7 +15,7 @@ from sim.worlds.process import free_port
 from tests.nodes.web.browser_user import BrowserUser, assert_accessible
 from tests.nodes.web.car_park import date_in, time_ms
 from tests.nodes.web.driver_page import press
-from tests.nodes.web.network import Process, ask, done, node, point
+from tests.nodes.web.network import Process, ask, done, node
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
@@ -140,6 +141,7 @@ def test_a_move_to_another_point_undoes_no_change(url: str, user: BrowserUser, d
     move()
     page.get_by_text(f"Reserved for {driver}: {target.partition('.')[2].capitalize()}").wait_for()
     assert held(url, driver) == [(target, time_ms(day, 12))]
+    open_page(user, url, "mine", driver=driver).locator(".past", has_text="Gate").get_by_text("Moved").wait_for()
 
 
 def test_a_move_to_another_node_brings_no_cancelled_reservation_back(url: str, user: BrowserUser) -> None:
@@ -184,16 +186,17 @@ def test_a_cancelled_trip_keeps_a_changed_stop_and_says_so_after_a_reload(url: s
     wait_until(lambda: held(url, "Tilda") == [])
 
 
-def test_a_stop_past_its_deadline_is_named_before_and_after_the_trip_is_cancelled(url: str, user: BrowserUser) -> None:
-    done(f"{url}/v1/points", "POST", point("strict", "Strict", terms={"cancel_until_s": 3 * 86_400}))
-    stops = [{"point_id": "server1.strict"} | window(1, 8), {"point_id": "server2.yard"} | window(1, 10)]
-    change(url, "POST", "trips", {"driver_id": "Kai", "stops": stops})
+def test_a_stop_that_has_to_stay_is_named_before_and_after_the_trip_is_cancelled(url: str, user: BrowserUser) -> None:
+    start_ms = int(time.time() * 1000)
+    first = {"point_id": "server1.shop", "start_ms": start_ms, "end_ms": start_ms + 600_000}
+    trip = change(url, "POST", "trips", {"driver_id": "Kai", "stops": [first, {"point_id": "server2.yard"} | window(1, 10)]})
+    change(url, "POST", f"reservations/{trip['stops'][0]['id']}/start", {})
     page = open_page(user, url, "mine", driver="Kai")
     press(page, "Cancel trip")
-    page.get_by_text("can't be cancelled any more, and stay: Strict.").wait_for()
+    page.get_by_text("can't be cancelled any more, and stay: Shop.").wait_for()
     press(page, "Cancel trip")
-    page.get_by_text("Strict: Not cancelled, because it was too late").wait_for()
-    assert held(url, "Kai") == [("server1.strict", time_ms(1, 8))]
+    page.get_by_text("Shop: Not cancelled, because it was too late").wait_for()
+    assert [point_id for point_id, _ in held(url, "Kai")] == ["server1.shop"]
 
 
 def test_a_stop_is_moved_onto_another_stop_only_after_a_question(url: str, user: BrowserUser) -> None:

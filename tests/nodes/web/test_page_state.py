@@ -152,7 +152,7 @@ def test_a_number_selects_no_point_by_its_connector_and_saving_shows_its_progres
     for number in range(3, 15):
         scene.send("POST", "points", point(f"server2.street-{number}", f"Street {number}", location={}))
     scene.send("PUT", "tariffs/server2.street", TARIFF)
-    waiting.wait_until(lambda: scene.read("points/server2.street-14"))
+    waiting.wait_until(lambda: len(scene.read("points?q=street")["items"]) == 12)
     page = open_view(user, scene, "operator/tariffs/server2")
     press(page, "Assign")
     page.locator("dialog input[type=search]").fill("street 2")

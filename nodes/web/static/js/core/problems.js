@@ -4,10 +4,9 @@ import { isUnknowable, Problem, silenceOf } from "./api.js";
 import { endText, isOver } from "./booking_end.js";
 import { duration, joinWords, moment, windowText } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
-import { zoneAt } from "./point_store.js";
+import { nameOfPoint, zoneAt } from "./point_store.js";
 import { kindOf, placeOf, problemOf, subjectOf } from "./request_kinds.js";
 import { toast } from "./toast.js";
-import { placeName } from "./waiting.js";
 
 /**
  * Return an error as a sentence in the page's language; of an unknown problem type, the node's own text. `zone`: the time
@@ -68,6 +67,8 @@ function explainDone(entry) {
   if (answer.status === "WAITING") return t("outbox.in_line");
   return t(`outbox.done.${subjectOf(entry)}`, { name: (answer.stops ?? [answer]).map(placeName).join(", ") });
 }
+
+const placeName = ({ point_id: id }) => nameOfPoint(id);
 
 /** Return for how many of several bookings a request has taken effect. */
 function explainItems(items) {

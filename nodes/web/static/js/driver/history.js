@@ -11,6 +11,7 @@ import { beginning, placeName, wantedTime } from "../core/waiting.js";
 import { bookings } from "./bookings.js";
 
 const HISTORY_MOST = 40;
+const MOVE_MS = 120_000; // at most between the two requests of a move, by two nodes' clocks
 const CANCELLED_FIRST = 2; // the further days of a cancelled series come last, or they would bury the receipts
 
 /** Return the props of the history's rows, newest first. */
@@ -77,7 +78,25 @@ function chargeOutcome(session, bill) {
   return { href: `#/receipt/${session.id}`, result, note: energy(session.energy_wh) };
 }
 
-function reservationOutcome({ status, reason }, bill) {
+/**
+ * Whether a cancelled reservation has moved to another point. Nodes record that only among their own points. To another
+ * node, an operator books the same time, and then cancels.
+ */
+function hasMoved(cancelled) {
+  const replacesIt = (other) =>
+    other.point_id !== cancelled.point_id &&
+    other.end_ms === cancelled.end_ms &&
+    other.created_ms > cancelled.created_ms &&
+    Math.abs(other.created_ms - cancelled.released_ms) < MOVE_MS &&
+    other.reason !== "operator";
+  return (
+    cancelled.reason === "relocated" || (cancelled.reason === "operator" && bookings("reservations").some(replacesIt))
+  );
+}
+
+function reservationOutcome(reservation, bill) {
+  const { status, reason } = reservation;
+  if (!bill && hasMoved(reservation)) return { result: t("mine.has_moved"), note: t("mine.reason.relocated") };
   const result = tOrNull(`reservation.${status}`) ?? status;
   if (bill) return billed(bill, result);
   return { result, note: status === "REJECTED" ? t("mine.trip_refused") : tOrNull(`mine.reason.${reason}`) };
