@@ -192,6 +192,6 @@ def play(network: WebNetwork, user: BrowserUser, scene: Scene, wish: Press, faul
         assert version_of(scene.read(wish.rivals_record)) == rivals_version
     if not re.search(MAYBE, page.evaluate(STRIP)):
         for request in delayed:
-            ask(request["url"], request["method"], request.get("body", "").encode() or None, **request["headers"])
+            ask(request["url"], request["method"], request["body"] and request["body"].encode(), **request["headers"])
         assert wish.effects() == effects, "a request has taken effect after the page's last word"
     page.context.close()
