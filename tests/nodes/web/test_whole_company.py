@@ -93,7 +93,7 @@ def test_every_change_names_the_missing_node(companies: Companies, user: Browser
         press("End", f"^This applies {repeat}")
 
 
-def test_a_contact_that_was_not_read_keeps_what_the_operator_did_not_change(
+def test_a_contact_that_was_not_read_is_changed_only_once_it_has_been_shown(
     companies: Companies, user: BrowserUser
 ) -> None:
     companies.send("sol", "PATCH", "contacts/rui?node=server3", {"staff_number": "17"})
@@ -102,6 +102,11 @@ def test_a_contact_that_was_not_read_keeps_what_the_operator_did_not_change(
         page.get_by_text("server3 is shut down").first.wait_for()
         page.get_by_role("button", name="Change contact").click()
         page.get_by_label("Mail address").fill("rui@example.org")
+    page.get_by_role("button", name="Save", exact=True).click()
+    page.get_by_text("because server3 has refused the request").wait_for()
+    page.keyboard.press("Escape")
+    page.get_by_text("Staff number: 17").wait_for()
+    page.get_by_role("button", name="Change contact").click()
     page.get_by_role("button", name="Save", exact=True).click()
     page.get_by_text("Saved.", exact=True).wait_for()
     contact = companies.send("sol", "GET", "contacts/rui?node=server3")
@@ -140,5 +145,6 @@ def test_nothing_is_concluded_about_a_driver_while_a_node_is_missing(companies: 
         book("server1.farol", 1)
         page.get_by_role("button", name="Cancel all bookings").click()
         dialog.get_by_role("button", name="Cancel all bookings").click()
+        dialog.get_by_text("Cancelled", exact=True).wait_for()
         # With an agreement, the partner's bookings are missing too.
-        page.get_by_text(re.compile("server3.* not respond, so bookings of Olga may still stand there")).wait_for()
+        page.get_by_text(re.compile("server3.* not respond, so Olga may have further bookings there")).wait_for()
