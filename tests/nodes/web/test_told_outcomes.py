@@ -53,12 +53,12 @@ SHOWN = (
     """[...document.querySelectorAll(".requests, dialog[open], .outcome, .stop-line")].map((part) => part.innerText)"""
 )
 SAID = f"[...toasts, ...{SHOWN}].join(' | ')"
-IS_TRYING = "!!document.querySelector('.progress, .requests .pending')"
+IS_TRYING = "JSON.parse(localStorage['recarga.outbox'] ?? '[]').some(({ untilMs }) => untilMs > 0)"
 IS_QUIET = f"underWay === 0 && !{IS_TRYING}"
 
 MAYBE = "Not confirmed\\."
 DENIAL = re.compile(
-    "had no effect|not carried out|nothing was (saved|changed)|not (been )?(saved|cancelled|started)|for 0 of|"
+    "had no effect|not carried out|nothing was (saved|changed)|not (been )?(saved|cancelled|started)|for 0 of|is taken|"
     "does not (answer|respond)|is down|No connection|applies only at|Not yet confirmed by|is not complete|still stands",
     re.IGNORECASE,
 )
@@ -89,7 +89,7 @@ def wait_for_both_nodes(network: WebNetwork) -> None:
 
 def give_up(page: Any) -> None:
     """Let the time of each request of a press run out, once the request has been tried."""
-    while wait_until_stable(page, f"[underWay > 0 || {IS_TRYING} || {STRIP}.includes('Still')]") == [True]:
+    while wait_until_stable(page, f"[underWay > 0 || {IS_TRYING}]") == [True]:
         if page.evaluate(IS_TRYING):
             page.clock.fast_forward(REPEAT_MS + 1_000)
 
