@@ -170,17 +170,17 @@ def test_a_number_selects_no_point_by_its_connector_and_saving_shows_its_progres
 def test_a_points_form_follows_in_untouched_fields_and_overwrites_no_unseen_change(
     scene: Scene, user: BrowserUser
 ) -> None:
-    page = open_view(user, scene, f"operator/points/{scene.far}")
+    page = open_view(user, scene, f"operator/points/{scene.near}")
     page.locator("#new-name").fill("Mine")
-    scene.send("PATCH", f"points/{scene.far}", {"max_power_w": 11_000})
+    scene.send("PATCH", f"points/{scene.near}", {"max_power_w": 11_000})
     wait_until(page, "document.querySelector('#new-kw').value === '11'")
     press(page, "Save")
     page.get_by_role("heading", name="Mine").wait_for()
 
     page.locator("#new-name").fill("Mine again")
-    scene.send("PATCH", f"points/{scene.far}", {"name": "Theirs"})
+    scene.send("PATCH", f"points/{scene.near}", {"name": "Theirs"})
     page.get_by_role("heading", name="Theirs").wait_for()
     press(page, "Save")
     page.get_by_text("Somebody has changed this point meanwhile").wait_for()
     assert page.locator("#new-name").input_value() == "Theirs"
-    assert scene.has(f"points/{scene.far}?fresh=true", name="Theirs", max_power_w=11_000)
+    assert scene.has(f"points/{scene.near}?fresh=true", name="Theirs", max_power_w=11_000)

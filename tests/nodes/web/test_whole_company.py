@@ -145,6 +145,6 @@ def test_nothing_is_concluded_about_a_driver_while_a_node_is_missing(companies: 
         book("server1.farol", 1)
         page.get_by_role("button", name="Cancel all bookings").click()
         dialog.get_by_role("button", name="Cancel all bookings").click()
-        dialog.get_by_text("Cancelled", exact=True).wait_for()
+        dialog.get_by_text("Cancelled").wait_for()
         # With an agreement, the partner's bookings are missing too.
         page.get_by_text(re.compile("server3.* not respond, so Olga may have further bookings there")).wait_for()

@@ -36,7 +36,7 @@ function buttonsOf(entry) {
 
 function RequestNotice({ entry }) {
   const isDone = entry.state === "done";
-  const look = isOpen(entry) ? "pending" : "";
+  const look = isOpen(entry) || isDone ? "pending" : ""; // the other look is that of a warning
   return noticeBar(look, isDone ? "check" : "clock", lineOf(entry), buttonRow(buttonsOf(entry)));
 }
 

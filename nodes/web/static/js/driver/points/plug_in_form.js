@@ -11,7 +11,7 @@ import { ifVersion, isOutdated } from "../../core/if_unchanged.js";
 import { now } from "../../core/server_time.js";
 import { actionButton, labelled, outcomeArea, smallText } from "../../core/ui/elements.js";
 import { icon } from "../../core/ui/icons.js";
-import { failureText, hasFailed, Progress, useRequest } from "../../core/ui/progress.js";
+import { failureText, Progress, useRequest } from "../../core/ui/progress.js";
 import { zoneOf } from "../../core/zones.js";
 import { bookings, refreshBookings } from "../bookings.js";
 import { allowedLength, LengthSelect } from "../length_select.js";
@@ -50,7 +50,7 @@ export function PlugInForm({ point }) {
   function failure() {
     if (isOutdated(entry.problem)) return t("point.booking_changed");
     if (entry.state === "refused") return explainRefusal(entry.problem, point.id);
-    return hasFailed(entry) ? failureText(entry, start) : endText(entry.answer);
+    return entry.state === "done" ? endText(entry.answer) : failureText(entry, start);
   }
 
   const length = h(LengthSelect, { id: "charge-length", ms: lengthMs, terms: point.terms, onPick: setLengthMs });
