@@ -189,7 +189,9 @@ def test_a_cancelled_trip_keeps_a_changed_stop_and_says_so_after_a_reload(url: s
 def test_a_stop_that_has_to_stay_is_named_before_and_after_the_trip_is_cancelled(url: str, user: BrowserUser) -> None:
     start_ms = int(time.time() * 1000)
     first = {"point_id": "server1.shop", "start_ms": start_ms, "end_ms": start_ms + 600_000}
-    trip = change(url, "POST", "trips", {"driver_id": "Kai", "stops": [first, {"point_id": "server2.yard"} | window(1, 10)]})
+    trip = change(
+        url, "POST", "trips", {"driver_id": "Kai", "stops": [first, {"point_id": "server2.yard"} | window(1, 10)]}
+    )
     change(url, "POST", f"reservations/{trip['stops'][0]['id']}/start", {})
     page = open_page(user, url, "mine", driver="Kai")
     press(page, "Cancel trip")
