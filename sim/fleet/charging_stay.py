@@ -211,9 +211,9 @@ class Stay:
             session, (plugged_s, window_end_s, leaves_s), energy_wh, intake.full_s, is_shared=supply is not None
         )
         # 3. Stop the session, and log the power that has flowed.
-        # The start's version is the reservation's, too, unless the driver or the node has extended the reservation.
-        is_as_started = "witness" in session and self._started == (session["id"], round(end_civil_s * _MS))
-        version = session["witness"][1] if is_as_started else None
+        # The start's version is the reservation's, too, until the reservation is extended, as the node does at its end.
+        is_as_started = self._started == (session["id"], round(end_civil_s * _MS)) and unplugged_s < window_end_s - 1
+        version = session["witness"][1] if is_as_started and "witness" in session else None
         stop = Stop(session["id"], energy_wh, driver.id)
         outcome = yield from driver.press(
             "stop", point_id, stop, {"id": session["id"], "energy_wh": energy_wh}, version

@@ -101,6 +101,8 @@ export function cancellationOfSeveral(bookings, isOperators) {
 
 /** Return the request that cancels those stops of a trip that haven't changed since they were read. */
 export function cancellationOfTrip({ id, version, stops }) {
-  const conditions = stops.filter((stop) => stop.version).map((stop) => `&if_stop=${stop.id}:${stop.version}`);
+  // A stop that is still pending gets a new version when its owner learns of the trip's confirmation.
+  const seen = stops.filter((stop) => stop.version && stop.status === "RESERVED");
+  const conditions = seen.map((stop) => `&if_stop=${stop.id}:${stop.version}`);
   return { kind: "cancel_trip", method: "DELETE", path: ifVersion(`/v1/trips/${id}`, version) + conditions.join("") };
 }
