@@ -13,6 +13,7 @@ from nodes.domain.refusals import (
     NoPointFits,
     OthersWaiting,
     PointOccupied,
+    RecordChanged,
     Refusal,
     TooManyDays,
     TooManyReservations,
@@ -57,8 +58,11 @@ def reserve_any(point: Point, command: ReserveAny, now_ms: int) -> ReservationRe
     if not suits(point, command):
         return NoPointFits()
     window = asked_window(command.start_ms, command.end_ms, command.duration_s, now_ms)
-    if entries := entries_there(point, command.driver_id, window, now_ms):
-        return AlreadyBooked(entries[0].id)
+    entry_ids = [entry.id for entry in entries_there(point, command.driver_id, window, now_ms)]
+    if command.instead_of not in (None, *entry_ids):
+        return RecordChanged()
+    if others := [entry_id for entry_id in entry_ids if entry_id != command.instead_of]:
+        return AlreadyBooked(others[0])
     reserved = _reserve(point, command, window, now_ms)
     if isinstance(reserved, ReservationReserved) and _is_held_back(point, window.start_ms, now_ms):
         return PointOccupied(now_ms)

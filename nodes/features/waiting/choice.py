@@ -165,7 +165,8 @@ class Chooser:
         if until_ms <= now_ms:
             return _not_free(wish, taken[0])
         line = self._entries.line
-        if len(line.entries) >= ENTRIES_MAX or len(line.of_driver(wish.driver_id)) >= DRIVER_ENTRIES_MAX:
+        is_full = len(line.entries) >= ENTRIES_MAX or len(line.of_driver(wish.driver_id)) >= DRIVER_ENTRIES_MAX
+        if is_full and wish.instead_of is None:
             detail = f"a driver has at most {DRIVER_ENTRIES_MAX} waiting entries, and a node {ENTRIES_MAX:,}"
             return problem(PROBLEM_TYPES["line-full"], detail)
         entry = self._entries.add(wish, until_ms)

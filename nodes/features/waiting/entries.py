@@ -75,9 +75,11 @@ class Entries:
         self._timers.stop()
 
     def add(self, wish: ReserveAny, wait_until_ms: int) -> WaitingEntry:
-        """Put a request at the end of the line."""
+        """Put a request at the end of the line, and end the entry that the request replaces."""
+        if wish.instead_of is not None:
+            self._cancel([self.line.entries[wish.instead_of]], "operator" if wish.by_operator else "driver")
         asked: Json = asdict(wish) | {"wait_until_ms": wait_until_ms}
-        del asked["wait"], asked["by_operator"], asked["preferred_point_id"]
+        del asked["wait"], asked["by_operator"], asked["preferred_point_id"], asked["instead_of"]
         return self._add(asked)
 
     def on_relocating(self, cancelled: Reservation, event: ReservationReleased) -> None:

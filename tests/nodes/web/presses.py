@@ -350,6 +350,15 @@ def move_waiting_entry(scene: Scene) -> Press:
     )
 
 
+def shift_waiting_entry(scene: Scene) -> Press:
+    path = wait_in_line(scene)
+    return Press(
+        f"operator/reservations?site=server2.{scene.name}&day={date_in(2)}",
+        filling(asking("Change time"), window__end=f"{date_in(2)}T11:30"),
+        lambda: [scene.has(path, status="CANCELED")],
+    )
+
+
 def take_out(scene: Scene) -> Press:
     return about_point(scene, f"operator/points/{scene.far}", asking("Take out of service"), {"maintenance": True})
 
@@ -510,6 +519,7 @@ PRESSES: list[Callable[[Scene], Press]] = [
     relocate,
     move_to_another_node,
     move_waiting_entry,
+    shift_waiting_entry,
     take_out,
     put_back,
     retire,

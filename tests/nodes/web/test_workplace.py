@@ -118,7 +118,7 @@ def test_a_manager_moves_an_entry_and_keeps_the_form_after_a_refusal(park: CarPa
     park.book("Rui", 9)
     park.book("Edu", 9)
     park.book("Edu", 10)
-    page = park.open_day(user, 9)
+    page = park.open_day(user, 9, expects=lambda text: "409" in text or "422" in text)
     page.get_by_role("row").filter(has_text="Bay 2").get_by_text("Out of order").wait_for()
     assert_accessible(page)
     press(page, "Change time")
@@ -128,7 +128,7 @@ def test_a_manager_moves_an_entry_and_keeps_the_form_after_a_refusal(park: CarPa
     page.locator("dialog .error:not(:empty):not(:has(.progress))").wait_for()
     page.get_by_label("Start", exact=True).fill(f"{date_in(9)}T09:00")
     press(page, "Save")
-    page.get_by_text("No point here allows that duration.").wait_for()
+    page.get_by_text("Too long").wait_for()
     assert len(done(f"{park.url}/v1/waiting?driver_id=Edu")["items"]) == 1
     page.get_by_label("Start", exact=True).fill(f"{date_in(10)}T18:00")
     press(page, "Save")

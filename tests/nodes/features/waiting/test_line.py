@@ -253,3 +253,22 @@ async def test_a_charge_that_a_station_reports_is_not_undone_for_the_line(yard):
     assert await box.begin() == "Accepted"
     assert yard.node.actor.point(POINT).session.driver_id == "ana"
     assert await yard.statuses(entry) == ["WAITING"]
+
+
+@in_yard
+async def test_a_request_replaces_an_entry_only_if_it_succeeds_and_the_entry_still_waits(yard):
+    await yard.fill(**hours(8, 10))
+    first = await yard.wait("ana", **hours(8, 10))
+
+    async def status_of(entry):
+        return (await yard.send(entry["id"], ReadEntry(entry["id"], "ana")))["status"]
+
+    assert (await yard.ask("ana", instead_of=first["id"], **hours(9, 11)))["problem"] == "site-full"
+    assert await status_of(first) == "WAITING"
+    second = await yard.wait("ana", instead_of=first["id"], **hours(9, 11))
+    assert (await status_of(first), await status_of(second)) == ("CANCELED", "WAITING")
+    for driver_id, gone in (("ana", first), ("bia", second)):
+        refused = await yard.ask(driver_id, wait=True, instead_of=gone["id"], **hours(10, 12))
+        assert refused["problem"] == "record-changed"
+    assert (await yard.ask("ana", wait=True, instead_of=second["id"], **hours(10, 12)))["code"] == 201
+    assert await status_of(second) == "CANCELED"
