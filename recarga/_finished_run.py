@@ -141,7 +141,7 @@ class Run:
 
     @cached_property
     def requests(self) -> Any:
-        """A data frame with a row per request of a vehicle to the nodes: outcome and latency (milliseconds).
+        """A data frame with a row per attempt of a request: times, driver, key, outcome and latency (milliseconds).
 
         The table is as long as the run's history, and is built at the first access.
 

@@ -20,7 +20,7 @@ from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
 from recarga._scenarios import ScenarioLike, plain, scenario_file
 from sim.scenario.sweep import Sweep as SweepSettings
-from sim.studies.experiments.measures import MEASURES
+from sim.studies.experiments.measures import FURTHER, MEASURES
 from sim.studies.experiments.model import CellRow, SweepReport
 from sim.studies.experiments.page import HTML_FILE
 from sim.studies.experiments.running import OnProgress
@@ -81,6 +81,7 @@ class Sweep:
             sweep.figures.plot(x="network.points_per_node", y="served_share")
         """
         measures = [name for name in MEASURES if any(name in cell.estimates for cell in self._report.cells)]
+        measures += (measure.name for prefix in FURTHER.values() for measure in self._report.further(prefix))
         return frame_of_rows(self._settings(cell) | _estimates(cell, measures) for cell in self._report.cells)
 
     @cached_property

@@ -109,6 +109,10 @@ def report(
         bool,
         typer.Option("--charts", help="Also write each chart as an SVG file."),
     ] = False,
+    requests: Annotated[
+        bool,
+        typer.Option("--requests", help="Also write tables/requests.csv, with a row for each attempt of a request."),
+    ] = False,
 ) -> None:
     """Audit a run again, and rewrite report.html, report.json and the tables.
 
@@ -118,6 +122,7 @@ def report(
     from sim.cli.run.command import report_on
     from sim.records.files import run_mark
     from sim.report.ci.ci_files import check_ci_files
+    from sim.report.tables.row_tables import write_requests
     from sim.runs.run_folder import RunFolder
 
     with foreseen(json=json):
@@ -127,6 +132,8 @@ def report(
         if not run_mark(run_dir).is_file():
             checked_output(folder.report_html, "a report", lambda start: " · Recarga ".encode() in start)
         check_ci_files(run_dir)
+        if requests:
+            write_requests(run_dir)
         raise typer.Exit(int(report_on(folder, json=json, details=details, charts=charts)))
 
 

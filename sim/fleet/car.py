@@ -8,6 +8,7 @@ from collections.abc import Generator
 from dataclasses import dataclass, field
 from itertools import count
 from math import inf
+from numbers import Real
 from typing import Any
 
 from simpy.events import Event, Process
@@ -22,8 +23,11 @@ from sim.fleet.client.request_outcome import RequestOutcome
 from sim.fleet.driver import Driver
 from sim.fleet.plan import Plan
 from sim.records.history import Json
+from sim.scenario.limits.terms import OWN_NAME, OWN_NAME_WORDS, OWN_NAMES_MAX
 
 _MS = 1000
+_VALUE_MAX = 1e18
+"""Largest size of an own figure's value. Sums and variances of such values stay finite."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +77,7 @@ class Record:
 
 
 class Car:
-    """One vehicle, as a behaviour steers it. Every call returns a SimPy event, which the behaviour yields.
+    """One vehicle, as a behaviour steers it. Every call but ``record`` returns a SimPy event, which the behaviour yields.
 
     A request's value has ``ok``, ``status`` and ``body``. Requests are retried, recorded and audited like all others.
 
@@ -179,6 +183,36 @@ class Car:
         if not 0 <= seconds < inf:
             raise ValueError(f"expected a number of seconds from 0 on, found {seconds!r}")
         return self.env.timeout(seconds)
+
+    def record(self, name: str, value: float = 1) -> None:
+        """Record a value of your own figure, which limits call ``own.NAME``. Takes no time, and needs no ``yield``.
+
+        A name has up to 40 lower-case letters, digits and ``_``, and a run may have 50 names.
+
+        ::
+
+            car.record("found_after_s", car.env.now - began_s)
+            car.record("refusals")
+        """
+        client = self._driver.client
+        if not isinstance(name, str) or not OWN_NAME.fullmatch(name):
+            raise ValueError(f"expected a figure's name of {OWN_NAME_WORDS}; found {name!r:.80}")
+        if not isinstance(value, Real) or not abs(value) <= _VALUE_MAX:
+            raise ValueError(f"{name}: expected a finite number of at most {_VALUE_MAX:g} in size, found {value!r:.80}")
+        if name not in client.own_figures and len(client.own_figures) >= OWN_NAMES_MAX:
+            raise ValueError(
+                f"{name}: a run may have {OWN_NAMES_MAX} own figures; keep ids and times out of their names"
+            )
+        client.own_figures.add(name)
+        client.history.write(
+            client.bridge.elapsed_ns(),
+            "run",
+            "info",
+            "figure",
+            value={"name": name, "value": float(value)},
+            vehicle=self._driver.plan.vehicle,
+            civil_ms=client.civil_ms(),
+        )
 
     def _call(self, steps: Generator[Event, Any, Any]) -> Call:
         """Run a call's steps as a process, which the record lists until it ends."""

@@ -10,7 +10,7 @@ module each. The subpackages are:
 ==============  =====================================================================
 ``contention``  races, crowds, and the concentration of demand
 ``drivers``     what became of the drivers
-``faults``      what faults and outages did to the requests
+``faults``      what faults and outages did to the requests, and what events cost the bystanders
 ``limits``      the scenario's limits, after a run and while the run goes on
 ``site_power``  the feature of that name: power, energy and costs of sites
 ==============  =====================================================================

@@ -221,12 +221,12 @@ class Operations:
     retry_of: dict[int, int] = field(default_factory=dict)
     """Maps the row of each retry by the original sender to the row of the previous attempt."""
     learned_ns: dict[int, int] = field(default_factory=dict)
-    """Maps the row of a trip that was answered as pending to the time when the driver read the decision."""
-    trip_nodes: dict[int, frozenset[str]] = field(default_factory=dict)
-    """Maps the row of a trip to the trip's coordinator and the owners of the stops.
+    """Maps an undecided row to the time when the driver learned the decision without a further row.
 
-    Filled only from the first takeover on.
+    The driver has then read a pending trip, or has repeated the request while tidying up.
     """
+    needed_nodes: dict[int, frozenset[str]] = field(default_factory=dict)
+    """Maps the row of a trip to its coordinator and the owners of its stops, and that of a site's request to the owner."""
 
     def __post_init__(self) -> None:
         for names in (self.classes, self.points, self.errors):

@@ -13,11 +13,11 @@ from sim.measure.drivers.point_waits import PointWaits
 from sim.measure.drivers.vehicle_outcomes import VehicleOutcomes
 from sim.measure.faults.effects import Faults, Moment
 from sim.measure.faults.outages import OutageLog
+from sim.measure.own_figures import Samples
 from sim.measure.refusals_by_view import Seen, Views
 from sim.measure.request_table import owner_and_route
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
 from sim.records.history import HistoryError, Json, read_history
-from sim.scenario.faults import STANDBY_KINDS
 from sim.scenario.visits import TERMS_BY_ERROR
 
 OnLines = Callable[[int], None]
@@ -29,6 +29,8 @@ _WINDOW_TAKEN = "window-taken"
 _IN_LINE = "in-line"
 _TRIP = "trip"
 _PENDING = "PENDING"
+_OF_SITES = frozenset({"site_id", "point_id", "entry"})
+"""The members whose ids name the owner of a request for any free point, or about a waiting entry."""
 _FAR_AHEAD_MS = 60_000
 """A driver whose booked time is further ahead than this is not active while waiting for that time."""
 _AFTERMATH = range(-3_999_999, -3_000_000)
@@ -89,6 +91,8 @@ class Recording:
     """Number of the load's requests that the fleet's vehicles have sent."""
     away_ms: list[tuple[int, int]] = field(default_factory=list)
     """The periods of civil time in which a driver only waited for a booked time that was far ahead."""
+    own_figures: defaultdict[str, Samples] = field(default_factory=lambda: defaultdict(Samples))
+    """The values that the user's behaviours have recorded, by the figure's name."""
 
     @property
     def is_cut_short(self) -> bool:
@@ -206,7 +210,6 @@ class Recorder:
         """Row of a driver's last failed read of each subject. A read has no key, so its retry says that it is one."""
         self._pending: dict[str, int] = {}
         """Trips whose drivers haven't read the decision yet, by id, with the row that was answered as pending."""
-        self._has_takeovers = False
         self._booked_ms: dict[int, int] = {}
         """When each vehicle without an outcome got its booking, in civil time."""
         self._last_errors: dict[int, str] = {}
@@ -221,7 +224,6 @@ class Recorder:
             at_ns = line["time_ns"]
             node = line.get("node")
             recording.faults.add(line["f"], node, at_ns, line["civil_ms"], line["value"])
-            self._has_takeovers |= line["f"] in STANDBY_KINDS
         elif process != "run":
             self._take_request(line)
         elif line["f"] == "fate":
@@ -229,6 +231,9 @@ class Recorder:
             recording.vehicle_outcomes.add(line.get("class", ""), line["value"], line.get("civil_ms"), last_error)
             recording.point_waits.take(line, recording.civil_ms(line["time_ns"]))
             self._take_absence(line)
+        elif line["f"] == "figure":
+            civil_s = (line["civil_ms"] - recording.begin.civil_start_ms) / 1000
+            recording.own_figures[line["value"]["name"]].add(civil_s / recording.begin.scale, line["value"]["value"])
         elif line["f"] == "restart":
             self._take_restart(line["node"], line["value"])
         elif line["f"] == "copy":
@@ -283,8 +288,10 @@ class Recorder:
             raise ValueError(f"process {line['process']} completes a {f} that it never invoked")
         sent, first_stop, invoked = self._open.pop(identity)
         outcome = outcome_of(line["type"], line.get("status"), line.get("error"))
-        if key is not None and outcome not in _UNDECIDED:
-            self._undecided.pop(key, None)
+        if key in self._undecided and outcome not in _UNDECIDED:
+            undecided = self._undecided.pop(key)
+            if "tidying" in invoked and line["process"] not in _AFTERMATH:
+                operations.learned_ns[undecided] = line["time_ns"]
         if f == "operate" and outcome is Outcome.ACCEPTED and point is not None:
             at_ms = self.recording.civil_ms(line["time_ns"])
             self.recording.outages.add(point, invoked.get("value") or {}, key, at_ms)
@@ -302,7 +309,7 @@ class Recorder:
             self.recording.point_waits.take(line, self.recording.civil_ms(line["time_ns"]))
         if f in ("reserve", _TRIP) and outcome is Outcome.ACCEPTED and invoked.get("vehicle", -1) >= 0:
             self._booked_ms[invoked["vehicle"]] = self.recording.civil_ms(line["time_ns"])
-        if self._has_takeovers:
+        if f == _TRIP or self._pending:
             self._take_trip_wait(sent, invoked.get("value") or {}, line)
         if f == _TRIP:
             self._take_stops(line, first_stop, wishes_of(invoked.get("value") or {}), outcome)
@@ -350,16 +357,20 @@ class Recorder:
             self.recording.crowd_rows[entry].setdefault(number, []).append(row)
         if self.recording.begin.has_nodes:
             self.recording.claims.add(operations, row, line, self.recording.civil_ms(line["time_ns"]))
-        first_stop = operations.stop_at(wishes_of(line.get("value") or {})) if f == _TRIP else -1
-        return row, first_stop
+        if f == _TRIP:
+            wishes = wishes_of(line.get("value") or {})
+            operations.needed_nodes[row] = frozenset([owner, *(owner_of(points[0]) for points in wishes if points[0])])
+            return row, operations.stop_at(wishes)
+        if "point" not in line and "value" in line:
+            for name in _OF_SITES & line["value"].keys():
+                operations.needed_nodes[row] = frozenset([owner_of(line["value"][name])])
+        return row, -1
 
     def _take_trip_wait(self, row: int, asked: Json, line: Json) -> None:
-        """Note which nodes a trip needed, and when the driver read the decision on a pending trip."""
+        """Note when the driver read the decision on a pending trip."""
         operations = self.recording.operations
         trip = line.get("value") or {}
         if line["f"] == _TRIP:
-            owners = (owner_of(points[0]) for points in wishes_of(asked))
-            operations.trip_nodes[row] = frozenset([asked.get("coordinator", ""), *owners])
             if trip.get("status") == _PENDING:
                 self._pending[trip["id"]] = row
         elif asked.get("what") == _TRIP and trip.get("id") in self._pending and trip["status"] != _PENDING:

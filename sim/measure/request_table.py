@@ -8,6 +8,8 @@ A request has one value of each tag except ``point``, so the groups of a tag add
 ``owner``               the point's owner, a trip's coordinator, or else the node that was asked
 ``point``               the point that the request names. Searches and trips have no value of this tag.
 ``route``               ``forwarded`` if the node that was asked had to ask the owner, else ``local``
+
+The tag ``bystanders`` depends on the run's events, and ``sim.measure.faults.bystanders`` selects its requests.
 """
 
 from array import array

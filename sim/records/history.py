@@ -11,7 +11,7 @@ never invokes again; the vehicle continues under a new process number.
                     itself, ``"nemesis"`` for faults
 ``type``            ``invoke``, ``ok``, ``fail``, ``info``
 ``f``               ``reserve cancel start meter stop trip cancel_trip operate read move leave``; of the run ``begin
-                    heal gauges copy fate members agreement calm restart workers resources sent crashed setback
+                    heal gauges copy fate figure members agreement calm restart workers resources sent crashed setback
                     rerun end``; of faults their kind
 ``value``           parameters of the request, or content of the response. A crowd's ``reserve`` also has ``crowd``:
                     ``[place in fleet.crowds or null, number of the crowd]``

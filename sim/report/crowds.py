@@ -27,15 +27,20 @@ def table(report: Report) -> Table:
     return Table("Crowds", COLUMNS, list(map(row, report.crowds)))
 
 
+def crowd_name(entry: CrowdFigures) -> str:
+    """Return an entry's name, with the size of its crowds: ``crowds[0]: 400 drivers``."""
+    name = "random" if entry.key == RANDOM else entry.key.removeprefix("fleet.")
+    return f"{name}: {count(entry.drivers, 'driver')}"
+
+
 def row(entry: CrowdFigures) -> list[str]:
     """Return an entry's cells for ``COLUMNS``."""
     is_random = entry.key == RANDOM
-    name = "random" if is_random else entry.key.removeprefix("fleet.")
     times_ms = entry.sending_ms, entry.p50_ms, entry.p99_ms
     sending, *latencies = map(duration_ms, times_ms)
     asked = f"about {numeral(entry.asked, 2)}" if is_random else f"{entry.asked:,.0f}"
     return [
-        f"{name}: {count(entry.drivers, 'driver')}",
+        crowd_name(entry),
         f"{entry.played:,} of {asked}",
         sending,
         *map(whole, (entry.won, entry.lost, entry.turned_away, entry.unanswered)),

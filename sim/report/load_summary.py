@@ -12,6 +12,7 @@ from sim.measure.request_figures import RequestFigures
 from sim.measure.run_metadata import FAIL, NO_DATA, PASS
 from sim.report.answers import MISSED, Figure, headline
 from sim.report.captions import stalest_words
+from sim.report.crowds import crowd_name
 from sim.report.findings import LIMITS_NAMED_MAX
 from sim.report.model import Report
 from sim.report.text_table import Table
@@ -136,11 +137,20 @@ def limit_note(limit: LimitVerdict) -> str:
 
 def evidence_ids(report: Report, sections: Collection[str]) -> dict[str, str]:
     """Return for each failed limit the id of the page's part that shows its figure. ``sections`` are the page's sections."""
-    present = {*sections, "charts", *(["requests"] if report.requests else [])}
+    present = {*sections, "charts"}
+    parts = {"requests": report.requests, "own-figures": report.own_figures, "effects": report.bystanders}
+    present.update(name for name, content in parts.items() if content)
     found = {}
     for limit in report.slo:
         if limit.result == FAIL:
-            wanted = (_EVIDENCE.get(figure.name) for figure in parse_limit(limit.limit).figures)
+            wanted = (
+                "own-figures"
+                if figure.own_name
+                else "effects"
+                if figure.is_of_bystanders
+                else _EVIDENCE.get(figure.name)
+                for figure in parse_limit(limit.limit).figures
+            )
             found[limit.limit] = next((part for part in wanted if part and part in present), "verdicts")
     return found
 
@@ -236,12 +246,28 @@ def usage_table(report: Report) -> Table:
 
 
 def fault_table(report: Report) -> Table:
-    """Return a line for each fault, with its errors, the time to recover, and how stale the nodes' views got."""
+    """Return a row for each fault and each entry of large crowds. A line below each row describes the bystanders."""
     faults = dict(enumerate(report.faults, 1))
     worst = sorted(faults, key=lambda number: -faults[number].meanwhile.errors)[:_ROWS_MAX]
     rows = [[f"F{number} {faults[number].words}", *_fault_cells(report, faults[number])] for number in sorted(worst)]
     of_all = f" (worst {len(rows)} of {len(faults):,})" if len(rows) < len(faults) else ""
-    return Table("Faults", [f"Fault{of_all}", "Start", "Duration", "Errors", "Time to recover", "Stalest view"], rows)
+    events = [f"F{number}" for number in sorted(worst)]
+    bystanders = {found.event: found for found in report.bystanders}
+    for entry in [entry for entry in report.crowds if entry.key in bystanders][:_ROWS_MAX]:
+        events.append(entry.key)
+        rows.append([crowd_name(entry), report.run.both_times(bystanders[entry.key].from_s), *[NOTHING] * 5])
+    subject = "Fault" if len(rows) == len(worst) else "Fault or crowd"
+    columns = [subject + of_all, "Start", "Duration", "Errors", "Never decided", "Time to recover", "Stalest view"]
+    notes = {index: bystanders[event].words for index, event in enumerate(events) if event in bystanders}
+    if not faults:
+        return Table("Crowds", ["Crowd", "Start"], [row[:2] for row in rows], words=2, notes=notes)
+    return Table("Faults", columns, rows, notes=notes)
+
+
+def never_decided_words(report: Report) -> str:
+    """Return a sentence on the requests that all faults together lost; empty if no request met an error during a fault."""
+    has_errors = any(fault.meanwhile.errors for fault in report.faults)
+    return report.never_decided.words if report.never_decided is not None and has_errors else ""
 
 
 def _fault_cells(report: Report, fault: Fault) -> list[str]:
@@ -249,6 +275,7 @@ def _fault_cells(report: Report, fault: Fault) -> list[str]:
         report.run.both_times(fault.broken.at_s),
         NOTHING if fault.mending is None else duration(fault.mending.at_s - fault.broken.at_s),
         f"{fault.meanwhile.errors:,} of {fault.meanwhile.offered:,}",
+        NOTHING if fault.never_decided is None else f"{fault.never_decided.count:,} of {fault.never_decided.of:,}",
         "not caused by the run" if fault.is_observed else fault.recovery_words,
         stalest_words(fault),
     ]

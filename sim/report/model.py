@@ -14,7 +14,9 @@ from sim.measure.contention.race_count import Races
 from sim.measure.drivers.active_drivers import ActiveDrivers
 from sim.measure.drivers.results import Activity, Drivers
 from sim.measure.drivers.vehicle_outcomes import ClassOutcomes, HourlyService, Service
+from sim.measure.faults.bystanders import Bystanders
 from sim.measure.faults.effects import Fault
+from sim.measure.faults.never_decided import NeverDecided
 from sim.measure.faults.outages import Outages
 from sim.measure.headroom.estimate import Headroom
 from sim.measure.latency import LatencyPair
@@ -23,6 +25,7 @@ from sim.measure.limits.judging import LimitVerdict
 from sim.measure.node_record import GossipRates, Usage
 from sim.measure.nodes import NodeFigures
 from sim.measure.operation_table import OperationCounts, bookings, main_booking
+from sim.measure.own_figures import OwnFigure
 from sim.measure.partners import CompanyCharges
 from sim.measure.points import Occupancy, PointFigures
 from sim.measure.propagation.figures import StalenessFigures
@@ -298,6 +301,12 @@ class Report(BaseModel):
     """Mailboxes, suspicions and each node's views; None without requests to nodes, and in files of older versions."""
     headroom: Headroom | None = None
     """How many times the load the nodes would take; None without nodes, and in files of older versions."""
+    bystanders: list[Bystanders] = []
+    """What each fault and each entry of large crowds cost the other requests."""
+    never_decided: NeverDecided | None = None
+    """The requests of all faults together that were never decided; None without faults, and in files of older versions."""
+    own_figures: list[OwnFigure] = []
+    """The figures that the user's behaviours have recorded."""
 
     @property
     def load_s(self) -> float:

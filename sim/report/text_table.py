@@ -14,3 +14,5 @@ class Table:
     words: int = 1
     headings: Mapping[int, str] = field(default_factory=dict)
     """Headings of groups of rows, by the index of each group's first row. Only the page shows them."""
+    notes: Mapping[int, str] = field(default_factory=dict)
+    """Lines below rows, by the row's index."""

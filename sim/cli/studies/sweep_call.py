@@ -12,7 +12,7 @@ from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_o
 from sim.report.wording import listed
 from sim.scenario.limits.terms import HEADROOM
 from sim.studies.experiments.figures import format_estimate, format_range
-from sim.studies.experiments.limit_figures import limit_table
+from sim.studies.experiments.limit_figures import further_tables, limit_table
 from sim.studies.experiments.measures import OF_BOOKINGS, OF_CONTENTION, OF_GOSSIP, OF_LOAD, REVENUE, TOO_DEAR, Measure
 from sim.studies.experiments.model import SweepReport
 from sim.studies.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
@@ -95,11 +95,12 @@ class Sweeping(SweepPlan):
         for names in _measures_by_table(report):
             if shown := report.measured(names):
                 console().print(_table(report, shown))
-        if (limits := limit_table(report)).rows:
-            table = Table(*limits.columns, box=None)
-            for row in limits.rows:
-                table.add_row(*map(Text, row))
-            console().print(table)
+        for content in (limit_table(report), *further_tables(report)):
+            if content.rows:
+                table = Table(*content.columns, box=None)
+                for row in content.rows:
+                    table.add_row(*map(Text, row))
+                console().print(table)
         if (ranked := ranking(report.cells)) is not None:
             console().print(_ranking_table(report, ranked))
         if report.assumptions and not report.leading_measures:  # most are about drivers; the page has them

@@ -32,6 +32,8 @@ class FleetClient(RequestClient):
     """Lets a node receive some points' events for a tab, within the context. Only in virtual time."""
     behaviours: dict[str, tuple[str, Callable[..., Any]]] = field(default_factory=dict, init=False)
     """The address and the function of the user's own behaviour, by the name of the vehicles' class."""
+    own_figures: set[str] = field(default_factory=set, init=False)
+    """The names under which behaviours have recorded values so far."""
     is_queue_told_all: bool = field(default=False, init=False)
     """Whether points become free only when vehicles leave, so that waiting drivers need not search again."""
 

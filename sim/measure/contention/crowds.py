@@ -39,6 +39,11 @@ class CrowdFigures:
     """99th percentile of the decided requests' latency, from the time at which each request was due."""
 
 
+def entry_key(entry: int | None) -> str:
+    """Return the scenario's key of an entry of ``fleet.crowds``, or for None that of the random crowds."""
+    return RANDOM if entry is None else f"fleet.crowds[{entry}]"
+
+
 def crowd_figures(scenario: Scenario, recording: Recording) -> list[CrowdFigures]:
     """Return the figures of the listed crowds, and then of the random crowds."""
     if not recording.begin.marks_crowds:
@@ -47,7 +52,7 @@ def crowd_figures(scenario: Scenario, recording: Recording) -> list[CrowdFigures
     rows = recording.crowd_rows
     operations = recording.operations
     found = [
-        _figures(f"fleet.crowds[{entry}]", crowd.drivers, crowd.count(duration_s), rows[entry].values(), operations)
+        _figures(entry_key(entry), crowd.drivers, crowd.count(duration_s), rows[entry].values(), operations)
         for entry, crowd in enumerate(scenario.fleet.crowds)
     ]
     if mean := scenario.crowds_per_hour * duration_s / 3600:

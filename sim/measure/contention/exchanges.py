@@ -52,8 +52,8 @@ class Exchange:
 
     @property
     def id(self) -> str:
-        """The request's idempotency key. A read has no key, and is named after its line of the history."""
-        return str(self.invoke.get("key") or f"request-{self.invoke['index']}")
+        """The request's id for ``recarga explain``."""
+        return request_id(self.invoke)
 
     @property
     def answered_id(self) -> str:
@@ -153,6 +153,11 @@ class Exchange:
         if start is None or end is None or other_start is None or other_end is None:
             return False
         return bool(start < other_end and other_start < end)
+
+
+def request_id(invoke: Json) -> str:
+    """Return a request's idempotency key. A read has no key, and is named after its line of the history."""
+    return str(invoke.get("key") or f"request-{invoke['index']}")
 
 
 def exchanges_of(lines: Iterable[Json], on_other: Callable[[Json], None] = lambda _: None) -> Iterator[Exchange]:

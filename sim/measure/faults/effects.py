@@ -2,13 +2,14 @@
 
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf
 from typing import Any
 
 from sim.measure.columns import Operations, Outcome, Tally
 from sim.measure.conclusion import Conclusion
+from sim.measure.faults.never_decided import NeverDecided, never_decided
 from sim.measure.faults.recovery import Symptoms
 from sim.measure.faults.takeover_waits import Waiting, waiting
 from sim.measure.propagation.lags import Propagation
@@ -48,15 +49,15 @@ def named(kind: str, node: str | None, *, is_graceful: bool = False) -> str:
     return name if node is None else f"{name} of {node}"
 
 
-def _hosts_words(parameters: Mapping[str, Any]) -> str:
+def _hosts_words(parameters: Mapping[str, Any], name_of: Callable[[str], str]) -> str:
     """Return the end of a network fault's name, which says whom the fault affects; empty if it affects all hosts."""
     match parameters:
         case {"hosts": [_, *_] as hosts}:
-            return f" of {_first_few(hosts)}"
+            return f" of {_first_few(map(name_of, hosts))}"
         case {"from": [*senders], "to": [*receivers]}:
-            return f" from {_first_few(senders)} to {_first_few(receivers)}"
+            return f" from {_first_few(map(name_of, senders))} to {_first_few(map(name_of, receivers))}"
         case {"groups": [*groups]}:
-            return f" ({_sides(groups)})"
+            return f" ({_sides([list(map(name_of, group)) for group in groups])})"
     return ""
 
 
@@ -72,7 +73,8 @@ def _sides(groups: Sequence[Sequence[str]]) -> str:
     return " | ".join(sides if len(sides) == len(groups) else [*sides, "…"])
 
 
-def _first_few(names: Sequence[str]) -> str:
+def _first_few(hosts: Iterable[str]) -> str:
+    names = list(hosts)
     return ", ".join(names if len(names) <= _NAMES_MAX else [*names[: _NAMES_MAX - 1], "…"])
 
 
@@ -222,6 +224,10 @@ class Fault(Conclusion):
     """Whether the record of versions has a hole at the recovery's end, so that the recovery may have lasted longer."""
     by_hand: bool = False
     """Whether somebody who watched the run has ordered the fault."""
+    never_decided: NeverDecided | None = None
+    """The requests of ``meanwhile`` that no retry got a decision for; None in files of older versions."""
+    companies: dict[str, str] = field(default_factory=dict)
+    """The name of each node's company, in runs with ``network.companies``."""
 
     @property
     def is_observed(self) -> bool:
@@ -265,8 +271,12 @@ class Fault(Conclusion):
     @property
     def words(self) -> str:
         """The fault's name: ``crash of server2``, ``pause of the broker (by hand)``, ``lost messages of server1``."""
-        name = named(self.kind, self.node, is_graceful=self.is_graceful)
-        return name + _hosts_words(self.parameters) + (" (by hand)" if self.by_hand else "")
+        name = named(self.kind, self.node and self.name_of(self.node), is_graceful=self.is_graceful)
+        return name + _hosts_words(self.parameters, self.name_of) + (" (by hand)" if self.by_hand else "")
+
+    def name_of(self, host: str) -> str:
+        """Return a host's name, with its company if it has one: ``server2 (Aurora)``."""
+        return f"{host} ({self.companies[host]})" if host in self.companies else host
 
     @property
     def details(self) -> str:
@@ -277,9 +287,25 @@ class Fault(Conclusion):
         """Whether the fault affects ``node_id``, or something that all nodes share."""
         if self.node is not None:
             return self.node == node_id
+        return not self._hosts or node_id in self._hosts
+
+    def breaks(self, node_id: str) -> bool:
+        """Whether the fault breaks ``node_id``, so that requests about that node's points are no bystanders.
+
+        A fault breaks the node that it names, or the nodes whose links it names. A partition breaks the nodes that it
+        separates from the vehicles, and a failover breaks all nodes. A fault of the broker, of gossip or of all links
+        breaks no node.
+        """
+        if groups := self.parameters.get("groups"):
+            sides = {host: number for number, group in enumerate(groups) for host in group}
+            return sides.get(node_id, 0) != sides.get(VEHICLES, 0)
+        return self.kind == "failover" or node_id in (self.node, *self._hosts)
+
+    @property
+    def _hosts(self) -> list[str]:
+        """The hosts whose links the fault names."""
         lists = [self.parameters.get(name) for name in ("hosts", "from", "to")]
-        hosts = [host for group in lists if isinstance(group, list) for host in group]
-        return not hosts or node_id in hosts
+        return [host for group in lists if isinstance(group, list) for host in group]
 
     def ends_while_down(self, faults: Sequence[Fault]) -> bool:
         """Whether another of the run's ``faults`` kept the fault's node down when the fault was mended."""
@@ -385,6 +411,7 @@ class Faults:
                 views=_views(recovered, faults, propagation),
                 waiting=_waiting(fault, operations),
                 interrupted=_interrupted(fault, operations),
+                never_decided=never_decided(operations, _rows_meanwhile(fault, operations)),
             )
             for fault, recovered in zip(self._found, faults, strict=True)
         ]

@@ -74,7 +74,9 @@ def waiting(operations: Operations, rows: Iterable[int], node: str | None, begin
     def end_ns(row: int) -> int:
         return operations.learned_ns.get(row, max(operations.done_ns[row], operations.sent_ns[row]))
 
-    needing = [row for row in rows if node in (None, receiver(row), decider(row), *operations.trip_nodes.get(row, ()))]
+    needing = [
+        row for row in rows if node in (None, receiver(row), decider(row), *operations.needed_nodes.get(row, ()))
+    ]
     first_failed = {node or decider(row): row for row in reversed(needing) if not is_decided(row)}
     served_ns = [found for failure in first_failed.items() if (found := served_after_ns(*failure)) is not None]
     if served_ns and len(served_ns) == len(first_failed):  # what fails later has another cause

@@ -11,6 +11,8 @@ from sim.measure.columns import Operations, column
 from sim.measure.recording import Recording
 from sim.scenario.quantities import BROKER, WRITER_SUFFIX
 
+AFTERWARDS_S = 1
+"""Time after a fault or a crowd in which the drivers who have waited go on, and gossip spreads the changes."""
 _SPILL_S = 0.95
 """How long a crowd's work may last. It is below a second, because a real crowd is due a moment after its step begins."""
 _HELD_UP_S_MIN = 0.5
@@ -31,6 +33,13 @@ class Period(NamedTuple):
     def count(self, ordered_s: Sequence[float]) -> int:
         """Return how many of the given times lie in the period."""
         return bisect_left(ordered_s, self.until_s) - bisect_left(ordered_s, self.from_s)
+
+
+def crowd_period(operations: Operations, rows: Sequence[int]) -> Period:
+    """Return the period in which a crowd kept the nodes busy."""
+    first_ns = min(operations.intended_ns[row] for row in rows)
+    last_ns = max(max(operations.sent_ns[row], operations.done_ns[row]) for row in rows)
+    return Period(first_ns / 1e9, last_ns / 1e9 + AFTERWARDS_S)
 
 
 class Calls(NamedTuple):

@@ -1,6 +1,6 @@
 """The headroom of a recorded run: the resources' room, the nodes' stated limits, and the room beside a crowd."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import replace
 from math import inf, nextafter
 
@@ -10,12 +10,9 @@ from sim.measure.databases import NodeDatabase
 from sim.measure.drivers.active_drivers import ActiveDrivers
 from sim.measure.faults.effects import Fault
 from sim.measure.headroom.estimate import Headroom, LimitRoom, headroom
-from sim.measure.headroom.load import Calls, Period, load_of
+from sim.measure.headroom.load import AFTERWARDS_S, Calls, Period, crowd_period, load_of
 from sim.measure.node_record import NodeRecord
 from sim.measure.recording import Recording
-
-_AFTERWARDS_S = 1
-"""Time after a fault or a crowd in which the drivers who have waited go on, and gossip spreads the changes."""
 
 
 def headroom_of_run(
@@ -33,9 +30,7 @@ def headroom_of_run(
             why_none="the run has no record of the nodes' CPU time (virtual.cpu: none, or an older version)"
         )
     scale = recording.begin.scale
-    periods = [
-        Period(fault.broken.at_s, fault.mended_s + (fault.lingered_s or 0.0) + _AFTERWARDS_S) for fault in faults
-    ]
+    periods = [Period(fault.broken.at_s, fault.mended_s + (fault.lingered_s or 0.0) + AFTERWARDS_S) for fault in faults]
     if (left_s := record.busy.left_s) is not None and left_s >= load_s:
         # The drivers who are sent away at the end all cancel or unplug at once, which is no load.
         periods.append(Period(left_s, nextafter(left_s, inf)))
@@ -47,7 +42,7 @@ def headroom_of_run(
     rest = Headroom()
     if crowds := _crowds_at_peak(recording, room):
         left_out = {row for rows in crowds for row in rows}
-        periods += [_period_of(recording, rows) for rows in crowds]
+        periods += [crowd_period(recording.operations, rows) for rows in crowds]
         rest = headroom(record.busy, load_of(recording, node_ids, calls, users, left_out), node_ids, periods, scale)
     if rest.factor is not None and rest.factor <= room.factor:
         # The crowd's cheap requests have lowered the mean cost of a peak that a fault hides.
@@ -92,11 +87,3 @@ def _crowds_at_peak(recording: Recording, room: Headroom) -> list[list[int]]:
             if sum(first.at_s <= due_ns[row] / 1e9 < first.until_s for row in rows) > requests / 2:
                 return list(crowds.values())
     return []
-
-
-def _period_of(recording: Recording, rows: Sequence[int]) -> Period:
-    """Return the period in which a crowd kept the nodes busy."""
-    operations = recording.operations
-    first_ns = min(operations.intended_ns[row] for row in rows)
-    last_ns = max(max(operations.sent_ns[row], operations.done_ns[row]) for row in rows)
-    return Period(first_ns / 1e9, last_ns / 1e9 + _AFTERWARDS_S)

@@ -4,15 +4,17 @@ from array import array
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import chain
-from math import inf, nextafter
+from math import fsum, inf, nextafter
 
 from nodes.domain.ids import owner_of
 from sim.measure.actors import queue_lengths
 from sim.measure.contention.concentration import concentration, fairness
 from sim.measure.contention.race_count import count_races
 from sim.measure.drivers.vehicle_outcomes import NO_SHOW, ClassOutcomes
+from sim.measure.faults.bystanders import bystander_rows
 from sim.measure.headroom.estimate import Headroom
 from sim.measure.node_record import NodeRecord
+from sim.measure.own_figures import statistic
 from sim.measure.points import PointFigures
 from sim.measure.propagation.lags import Propagation
 from sim.measure.recording import Recording
@@ -81,6 +83,8 @@ class Measured:
         """Return the value of a figure, or None if there is no data."""
         if figure.name in OF_STATIONS:
             return None if self.ocpp is None else self.ocpp.value(figure)
+        if figure.own_name is not None:
+            return self._of_own(figure.own_name, figure)
         if figure.needs_nodes and not self.recording.begin.has_nodes:
             return None
         if figure.name in COUNTS:
@@ -107,6 +111,16 @@ class Measured:
         if figure.site is not None or figure.vehicle_class is not None:
             return self._of_group(figure)
         return _SCALARS[figure.name](self)
+
+    def _of_own(self, name: str, figure: Figure) -> float | None:
+        """Return a statistic of an own figure; None if the name is unknown, or the window lies after the run."""
+        samples = self.recording.own_figures.get(name)
+        from_s, until_s = self._span_s(figure)
+        if samples is None or from_s >= until_s or from_s > self.recording.duration_s:
+            return None
+        ordered = samples.ordered(from_s, until_s)
+        assert figure.function is not None
+        return fsum(ordered) / (until_s - from_s) if figure.function == RATE else statistic(figure.function, ordered)
 
     def _sites(self, figure: Figure) -> list[SitePower]:
         names = [site.site for site in self.power]
@@ -282,6 +296,8 @@ class Measured:
         operations = self.recording.operations
         rows = range(len(operations)) if self.rows is None else self.rows
         rows = selected(operations, replace(figure, kind=figure.kind or self.usual_kind).selection, rows)
+        if figure.is_of_bystanders:
+            rows = sorted(bystander_rows(self.recording).intersection(rows))
         return array("I", (row for row in rows if operations.done_ns[row] >= 0)) if self.skips_in_flight else rows
 
     @property

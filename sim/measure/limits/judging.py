@@ -6,6 +6,7 @@ from enum import StrEnum
 from math import inf
 from typing import Self
 
+from nodes.util.documents.problems import suggestion
 from sim.measure.conclusion import Conclusion
 from sim.measure.limits.figures import Measured
 from sim.measure.recording import Recording
@@ -22,6 +23,7 @@ from sim.scenario.limits.terms import (
     OF_REQUESTS,
     OF_RUN,
     OF_USAGE,
+    OWN,
     Comparison,
     Figure,
     Number,
@@ -30,6 +32,7 @@ from sim.scenario.limits.terms import (
 )
 from sim.scenario.limits.units import demands_a_count
 from sim.scenario.site_power.economics import is_yearly
+from sim.util.wording import listed
 
 
 class LimitResult(StrEnum):
@@ -135,6 +138,9 @@ def judge_limit(
     if not valid:
         return judged.with_result(LimitResult.INVALID, judged.note)
 
+    is_testable = comparison.mismatch is None and judged.result != LimitResult.NOT_REACHED
+    if is_testable and (note := unrecorded_words(figures, measured.recording) or _lacks_bystanders(figures, measured)):
+        return replace(judged, figure=None, margin=None).with_result(LimitResult.NOT_TESTED, note)
     holds = judged.result == LimitResult.PASS
     are_counts = all(figure.name in COUNTS for figure in figures)
     is_open = holds or measured.is_live  # after the run, a demand for missing requests has failed
@@ -150,6 +156,24 @@ def judge_limit(
     if holds and has_fixed_latency and is_about_latency(comparison):
         return judged.with_result(LimitResult.NOT_TESTED, NOT_TESTED)
     return judged
+
+
+def unrecorded_words(figures: Sequence[Figure], recording: Recording) -> str:
+    """Return which own figure among ``figures`` was never recorded, with a suggestion; empty if there is no such figure."""
+    recorded = sorted(recording.own_figures)
+    for figure in figures:
+        if figure.own_name is not None and figure.own_name not in recorded:
+            others = f"; the recorded names are {listed(recorded)}" if recorded else ""
+            return f"no behaviour recorded {OWN}{figure.own_name}{suggestion(figure.own_name, recorded) or others}"
+    return ""
+
+
+def _lacks_bystanders(figures: Sequence[Figure], measured: Measured) -> str:
+    """Return a note if a figure is about bystanders, and a run with nodes had no such request; else an empty text."""
+    of_bystanders = [figure for figure in figures if figure.is_of_bystanders]
+    if not measured.recording.begin.has_nodes or all(map(measured.has_requests, of_bystanders)):
+        return ""
+    return "no such request was a bystander of a fault or a large crowd"
 
 
 def _why_not_measured(figures: Sequence[Figure], measured: Measured) -> str:
@@ -204,6 +228,8 @@ def _why_no_data(missing: Sequence[Figure], measured: Measured) -> str:
         note += ", which needs a fault that ends, and a recovery that ends and that no overlapping fault prolongs"
     elif missing[0].name in (MAILBOX_LENGTH, MQTT_MESSAGES):
         note += "; the nodes give that figure only during the load"
+    elif missing[0].own_name is not None:
+        note += " in its window"
     elif missing[0].window_s is not None and missing[0].name == "staleness_ms":
         note = "no change was on its way to another node in its window"
     elif missing[0].window_s is not None and not measured.has_requests(missing[0]):

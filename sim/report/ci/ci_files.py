@@ -90,6 +90,9 @@ def _junit(name: str, cases: Sequence[Case]) -> str:
 
 
 def _markdown_table(table: Table) -> str:
+    if table.notes:
+        with_notes = [[*row, table.notes.get(index, "")] for index, row in enumerate(table.rows)]
+        table = Table(table.title, [*table.columns, "Note"], with_notes, table.words)
     header, *rows = ([_as_text(cell) for cell in row] for row in (table.columns, *table.rows))
     alignments = ["---" if column < table.words else "---:" for column in range(len(header))]
     return "\n".join(f"| {' | '.join(row)} |" for row in (header, alignments, *rows)) if rows else ""

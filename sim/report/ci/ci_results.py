@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, PASS
-from sim.report import headroom, load_summary, routes
+from sim.report import headroom, load_summary, own_figures, routes
 from sim.report.answers import unserved_words
 from sim.report.challenges import why_untested
 from sim.report.ci.ci_files import Case, case_table, write_ci_files
@@ -43,6 +43,8 @@ def write_ci_results(report: Report, run_dir: Path) -> None:
         routes.group_table(report),
         load_summary.usage_table(report),
         load_summary.fault_table(report),
+        load_summary.never_decided_words(report),
+        own_figures.table(report),
         load_summary.propagation_words(report),
         case_table("Promise", shown),
     ]

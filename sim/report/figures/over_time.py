@@ -3,6 +3,7 @@
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from math import ceil, floor
 
 from markupsafe import Markup
 
@@ -129,7 +130,7 @@ def strip_figure(
     span_s: float | None = None,
     height: float = _HEIGHT,
 ) -> Markup:
-    """Draw a low chart of ``values``, one per bucket. At least one value must be above 0.
+    """Draw a low chart of ``values``, one per bucket. At least one value must differ from 0.
 
     ``draw`` gets two scales, for the history's seconds and for the values, and returns the marks. The time axis is the
     timeline's, unless ``span_s`` is given.
@@ -139,7 +140,11 @@ def strip_figure(
     span_s = span_s or len(values) * report.timeline.bucket_s
     x = Scale(0, span_s, LEFT, size.width - RIGHT)
     ticks = round_ticks(max(values), round(height / _TICK_HEIGHT))
-    y = Scale(0, ticks[-1], bottom, _TOP)
+    if (lowest := min(values)) < 0:
+        highest = max(0, *values)
+        tick_step = round_ticks(highest - lowest, round(height / _TICK_HEIGHT))[1]
+        ticks = [tick_step * index for index in range(floor(lowest / tick_step), ceil(highest / tick_step) + 1)]
+    y = Scale(ticks[0], ticks[-1], bottom, _TOP)
     parts: list[str] = [
         fault_bands(report.faults, x, _TOP, bottom),
         fault_flags(report.faults, x, _TOP - 5),

@@ -20,6 +20,7 @@ from nodes.domain.ids import owner_of
 from nodes.util.files import replacing
 from sim.errors import LaboratoryError, ReportError
 from sim.measure.columns import NO_COMPLETION, outcome_of
+from sim.measure.contention.exchanges import request_id
 from sim.measure.databases import _has_bills
 from sim.measure.drivers.vehicle_outcomes import SERVED
 from sim.measure.recording import is_load
@@ -107,6 +108,10 @@ REQUESTS: Columns = {
     **dict.fromkeys(("intended_s", "late_ms", "queue_ms", "decide_ms", "write_ms", "forward_ms"), "number"),
     "owner": "text",
     "route": "text",
+    "sent_s": "number",
+    "answered_s": "number",
+    "driver": "text",
+    "key": "text",
 }
 ROW_TABLES: Mapping[str, Columns] = {
     "vehicles": VEHICLES,
@@ -344,8 +349,18 @@ def _read(folder: RunFolder, query: str) -> Iterator[tuple[Any, ...]]:
 
 
 def _requests(folder: RunFolder) -> Iterator[Row]:
-    """Yield the requests of the load, in order of completion."""
+    """Yield each attempt of the load's requests, in order of completion."""
     sent: dict[tuple[object, ...], Json] = {}
+    suffix = next(read_history(folder.history))["value"].get("driver_suffix", "")
+    holders: dict[str, str] = {}
+    """The driver of each booking of a client that is no vehicle, because later requests name only the booking."""
+
+    def driver_of(invoked: Json) -> str | None:
+        asked = invoked.get("value") or {}
+        if invoked.get("vehicle", -1) >= 0:
+            return asked.get("driver_id") or f"{_DRIVER}{invoked['vehicle']}{suffix}"
+        return asked.get("driver_id") or holders.get(asked.get("id") or asked.get("reservation_id", ""))
+
     for line in read_history(folder.history):
         if line["f"] not in FUNCTIONS:
             continue
@@ -353,12 +368,16 @@ def _requests(folder: RunFolder) -> Iterator[Row]:
         if line["type"] == "invoke" and is_load(line):
             sent[identity] = line
         elif identity in sent:
-            yield _request(sent.pop(identity), line)
+            invoked = sent.pop(identity)
+            driver = driver_of(invoked)
+            if driver and invoked.get("vehicle", -1) < 0 and "id" in (line.get("value") or ()):
+                holders[line["value"]["id"]] = driver
+            yield _request(invoked, line, driver)
     for invoked in sent.values():
-        yield _request(invoked, {"type": "info", "error": NO_COMPLETION})
+        yield _request(invoked, {"type": "info", "error": NO_COMPLETION}, driver_of(invoked))
 
 
-def _request(invoked: Json, ended: Json) -> Row:
+def _request(invoked: Json, ended: Json, driver: str | None) -> Row:
     vehicle = invoked.get("vehicle", -1)
     taken_ns = ended["time_ns"] - invoked["intended_ns"] if "time_ns" in ended else None
     parts_ms = [part_us / 1000 for part_us in ended["way_us"]] if "way_us" in ended else [None] * 4
@@ -377,4 +396,8 @@ def _request(invoked: Json, ended: Json) -> Row:
         round(max(0, invoked["time_ns"] - invoked["intended_ns"]) / 1e6, 3),
         *parts_ms,
         *owner_and_route(invoked),
+        round(invoked["time_ns"] / 1e9, 6),
+        round(ended["time_ns"] / 1e9, 6) if "time_ns" in ended else None,
+        driver,
+        request_id(invoked),
     )

@@ -9,6 +9,7 @@ from typing import Any, TextIO
 
 from sim.measure.columns import BOOKINGS, Outcome, Tally
 from sim.measure.drivers.vehicle_outcomes import VEHICLE_OUTCOMES, ClassOutcomes, Waiting
+from sim.measure.faults.bystanders import Experience
 from sim.measure.faults.effects import Moment, ViewsMeanwhile
 from sim.measure.site_power.power import OptimalSchedule, SitePower
 from sim.measure.stations import OcppAction, StationLoad
@@ -45,7 +46,9 @@ def tables(report: Report) -> dict[str, bytes]:
         "lines": [asdict(line) for line in report.lines],
         "hours": [asdict(hour) for hour in report.service_by_hour],
         "attempts": _attempts(report),
-        "faults": [_flat(asdict(fault)) for fault in report.faults],
+        "faults": [_flat(asdict(fault), drop=("companies",)) for fault in report.faults],
+        "bystanders": [_flat(asdict(found)) for found in report.bystanders],
+        "own_figures": [_flat(asdict(own), drop=("step_s", "curves")) for own in report.own_figures],
         "gauges": [asdict(gauge) for gauge in report.gauges],
         "resources": [asdict(used) for used in report.resources],
     }
@@ -88,7 +91,7 @@ def no_formula(value: Any) -> Any:
     return f"'{value}" if isinstance(value, str) and value[:1] in {"=", "+", "-", "@", "\t", "\r"} else value
 
 
-_OPTIONAL = {"waiting": Waiting, "mending": Moment, "mended": Moment, "views": ViewsMeanwhile}
+_OPTIONAL = {"waiting": Waiting, "mending": Moment, "mended": Moment, "views": ViewsMeanwhile, "before": Experience}
 """Types of the nested members that may be None. A table has these members' columns even then."""
 
 

@@ -37,6 +37,8 @@ def table_lines(table: Table) -> Block:
     for line in block:
         for verdict, style in STYLES.items():
             line.highlight_words([f"  {verdict}"], style)
+    for index in sorted(table.notes, reverse=True):
+        block.insert(index + 2, *styled([f"    {table.notes[index]}"]))
     return block
 
 

@@ -16,6 +16,7 @@ from sim.report import (
     headroom,
     key_figures,
     load_summary,
+    own_figures,
     partners,
     routes,
     stations,
@@ -120,8 +121,9 @@ def _load_blocks(report: Report, details: bool) -> list[Block]:
         tables += [actors.mailbox_table(report)]
         tables += [load_summary.whole_wait_table(report), load_summary.usage_table(report), headroom.table(report)]
     tables += [crowds.table(report)] if details or report.has_only_crowds else []
-    tables.append(load_summary.fault_table(report))
+    tables += [load_summary.fault_table(report), own_figures.table(report)]
     findings = [
+        load_summary.never_decided_words(report),
         *headroom.sentences(report),
         "The durations of faults are real time, not the drivers' time."
         if report.faults and report.run.scale != 1
@@ -148,10 +150,10 @@ def _site_blocks(report: Report, details: bool) -> list[Block]:
         sections += _limits(report)
     return [
         *map(_section, sections),
-        *_table_blocks(crowds.table(report)),
+        *_table_blocks(crowds.table(report), own_figures.table(report)),
         styled(_charging(report, details)),
         styled([*_request_count(report), *_rates(report), *_load(report)]),
-        styled(filter(None, (*_faults(report), takeovers.sentence(report)))),
+        styled(filter(None, (*_faults(report), load_summary.never_decided_words(report), takeovers.sentence(report)))),
         styled(_control(report)),
         styled(_first_violations(report), "red"),
     ]

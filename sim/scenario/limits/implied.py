@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from sim.scenario.limits.parser import Limit, window_text
-from sim.scenario.limits.terms import OF_REQUESTS, Comparison
+from sim.scenario.limits.terms import BYSTANDERS, OF_REQUESTS, Comparison
 
 _FEW_ERRORS = "error_rate < 1 %"
 _ERRORS = frozenset({"unavailable", "unknown", "timed_out"})
@@ -20,15 +20,17 @@ def implied_error_limits(limits: Sequence[Limit]) -> list[Limit]:
     """Return a limit on errors for each window that has a limit on latency.
 
     The scenario's own limit on errors counts instead, unless that limit is about another class, node or route.
+    A limit on the bystanders' latency implies a limit on the bystanders' errors, because an event's victims have errors.
     """
     own = [set(limit.comparison.figures[0].tags) for limit in limits if _is_about_errors(limit.comparison)]
     by_window: dict[object, Limit] = {}
     for limit in sorted(limits, key=lambda limit: not limit.strict):
         for figure in limit.comparison.figures:
             if figure.name in OF_REQUESTS and not any(tags.issubset(figure.tags) for tags in own):
-                text = f"{_FEW_ERRORS} {window_text(limit.limit)}".strip()
+                tag = f"{BYSTANDERS}." if figure.is_of_bystanders else ""
+                text = f"{tag}{_FEW_ERRORS} {window_text(limit.limit)}".strip()
                 implied = ImpliedLimit(limit=text, strict=limit.strict, implied_by=limit.limit)
-                by_window.setdefault(figure.window_s, implied)
+                by_window.setdefault((tag, figure.window_s), implied)
     return list(by_window.values())
 
 

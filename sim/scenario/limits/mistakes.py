@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from nodes.features.points_files.draft import USUAL_POWER_W_MIN
 from sim.scenario.limits.parser import Limit
-from sim.scenario.limits.terms import OF_STATIONS, Comparison, Figure, Number
+from sim.scenario.limits.terms import LARGE_CROWD_MIN, OF_STATIONS, Comparison, Figure, Number
 from sim.scenario.limits.units import count_warning
 from sim.scenario.schema import Scenario
 from sim.util.wording import duration, numeral
@@ -45,7 +45,15 @@ def _about_missing_data(comparison: Comparison, scenario: Scenario) -> Iterator[
         yield f"this scenario sends no {kind} request, so the limit measures nothing; such requests need {unsent[str(kind)]}"
     if not scenario.network.stations.per_node and any(figure.name in OF_STATIONS for figure in figures):
         yield "this scenario has no stations, so the limit has no data; set network.stations.per_node"
+    has_behaviour = any(kind.behaviour for kind in scenario.fleet.classes)
+    if not has_behaviour and any(figure.own_name for figure in figures):
+        yield "only a behaviour records own figures, with car.record, and no class of this scenario has a behaviour"
     has_faults = scenario.fault_kinds or scenario.virtual.crash_at_commit_share
+    sizes = [crowd.drivers for crowd in scenario.fleet.crowds]
+    sizes += [scenario.crowd_size] if scenario.crowds_per_hour else []
+    has_events = has_faults or max(sizes, default=0) >= LARGE_CROWD_MIN
+    if not has_events and any(figure.is_of_bystanders for figure in figures):
+        yield f"bystanders need a fault or a crowd of at least {LARGE_CROWD_MIN} drivers, and this scenario has neither"
     if not has_faults and any(figure.name == "recovery_s" for figure in figures):
         yield (
             "recovery_s is measured after a fault, and this scenario has none. To test the recovery from a spike, give a "

@@ -6,9 +6,9 @@ Examples: ``p99(reserve) < 50ms``, ``goodput >= 90 %``. The grammar::
     sum      = product {("+" | "-") product}
     product  = factor {("*" | "/") factor}
     factor   = number [unit] | figure | function "(" figure ")" | "(" sum ")"
-    figure   = {tag "."} [kind "."] [outcome "."] name
-    tag      = ("site." | "class." | "node." | "owner." | "point." name ".") name | "local" | "forwarded"
-    function = "p0" | … | "p99_5" | … | "p100" | "mean" | "min" | "max" | "rate"
+    figure   = {tag "."} [kind "."] [outcome "."] name | "own." name
+    tag      = ("site." | "class." | "node." | "owner." | "point." name ".") name | "local" | "forwarded" | "bystanders"
+    function = "p0" | … | "p99_5" | … | "p100" | "mean" | "min" | "max" | "rate" | "count" | "sum"
 
 ``NAME_FUNCTION`` is short for ``FUNCTION(NAME)``: ``staleness_ms_p99``. ``p99.9`` may be written for ``p99_9``.
 A function without a distribution is about ``latency_ms``: ``p95``, ``p99(reserve)``, ``p99(node.server2)``.
@@ -30,6 +30,7 @@ from sim.scenario.limits.of_sites import OF_GROUPS, OF_POWER
 from sim.scenario.limits.terms import (
     ACTIONS,
     BY_ACTION,
+    BYSTANDERS,
     COUNTS,
     DISTRIBUTIONS,
     KINDS,
@@ -39,6 +40,10 @@ from sim.scenario.limits.terms import (
     OF_REQUESTS,
     OF_STATIONS,
     OUTCOMES,
+    OWN,
+    OWN_FUNCTIONS,
+    OWN_NAME,
+    OWN_NAME_WORDS,
     RATE,
     ROUTES,
     SCALARS,
@@ -73,13 +78,13 @@ _OVER_TIME = ("staleness_ms", MAILBOX_LENGTH, MQTT_MESSAGES)
 _BY_TAG = {
     "site": (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS),
     "class": (*OF_GROUPS, *_OF_TAGGED),
-    **dict.fromkeys(("node", "route"), _OF_TAGGED),
+    **dict.fromkeys(("node", "route", BYSTANDERS), _OF_TAGGED),
     **dict.fromkeys(("owner", "point"), (*_OF_TAGGED, MAILBOX_LENGTH)),
 }
 """The figures that a limit can restrict by each tag."""
 _EXAMPLES = "limits look like p95 < 200ms, error_rate < 1 % or served_share >= 90 %"
 _NAMED_TAGS = ("site", *NAMED_TAGS)
-_TAG = rf"(?:(?:{'|'.join(_NAMED_TAGS)}|point\.[\w-]+)\.[\w -]+|{'|'.join(ROUTES)})"
+_TAG = rf"(?:(?:{'|'.join(_NAMED_TAGS)}|point\.[\w-]+)\.[\w -]+|{'|'.join(ROUTES)}|{BYSTANDERS})"
 _NAME = rf"(?:{_TAG}\.)*(?:{_TAG}(?=\))|[a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*)"
 _UNIT = "|".join(UNITS).replace("/", "/ *")
 _NUMBER = re.compile(rf"(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)(?:\s*(%|(?:{_UNIT})(?![\w.(])))?")
@@ -215,7 +220,9 @@ class _Parser:
         is_of_distribution = re.fullmatch(_OF_DISTRIBUTION, function) is not None
         if following != "(" and not is_of_distribution:
             return self._parse_name(None)
-        if function != RATE and not is_of_distribution:
+        inside = self._tokens[self._at + 2][0] if self._at + 2 < len(self._tokens) else ""
+        is_of_own = function in OWN_FUNCTIONS and inside.startswith(OWN)
+        if function != RATE and not is_of_distribution and not is_of_own:
             raise self._error("expected mean, min, max, rate or a percentile before a bracket, as in p99.5(latency_ms)")
         self._take()
         if following != "(":
@@ -235,6 +242,8 @@ class _Parser:
         words = self._next.split(".")
         if words[0] == "ocpp":
             return self._parse_ocpp(words, function)
+        if self._next.startswith(OWN):
+            return self._parse_own(function)
         tags = _pop_tags(words)
         is_of_latency = not words or words[-1] in (*KINDS, *OUTCOMES, "latency")
         is_count = not tags and words in ([outcome] for outcome in OUTCOMES)
@@ -261,6 +270,13 @@ class _Parser:
         self._take()
         return Figure(name, kind, outcome, function, tags.get("site"), of_requests, self._window_s)
 
+    def _parse_own(self, function: str | None) -> Figure:
+        if not OWN_NAME.fullmatch(self._next.removeprefix(OWN)):
+            raise self._error(f"expected {OWN}NAME, where the name has {OWN_NAME_WORDS}")
+        if function is None:
+            raise self._wrong(f"expected a function of {self._next}, such as p95({self._next}) or sum({self._next})")
+        return Figure(self._take(), function=function, window_s=self._window_s)
+
     def _parse_ocpp(self, words: list[str], function: str | None) -> Figure:
         action = words.pop(1) if len(words) > 2 else None
         name = ".".join(words)
@@ -282,12 +298,14 @@ class _Parser:
             raise self._wrong(f"there is no figure {name!r}; expected {forms}")
         if self._next.startswith("point.") and name.startswith("point."):
             raise self._wrong("expected a point's whole id, as in p50(point.server1.p01.reserve)")
-        if name.partition(".")[0] in (*ROUTES, *NAMED_TAGS, "point"):
+        if name.startswith(OWN):
+            raise self._wrong(f"an own figure has no tag and no kind; write {name} alone")
+        if name.partition(".")[0] in (*ROUTES, *NAMED_TAGS, "point", BYSTANDERS):
             raise self._wrong("each tag comes once, and before the kind and the outcome, as in p99(forwarded.reserve)")
         if meant := _MEANT.get(name):
             raise self._wrong(f"there is no figure {name!r}; did you mean {meant!r}?")
         if name not in (*COUNTS, *DISTRIBUTIONS, *SCALARS, MQTT_MESSAGES):
-            known = [*_ERROR_FIGURES, *figure_names()]
+            known = [*_ERROR_FIGURES, *figure_names(), BYSTANDERS]
             hint = suggestion(name, known) or "; docs/reference/report.md lists the figures"
             if function is not None or "." in name:
                 hint += " (a class of vehicles is written class.NAME, and a node node.NAME)"
@@ -321,6 +339,8 @@ def _pop_tags(words: list[str]) -> dict[str, str]:
     while words:
         if words[0] in ROUTES and "route" not in tags:
             tags["route"] = words.pop(0)
+        elif words[0] == BYSTANDERS and BYSTANDERS not in tags:
+            tags[BYSTANDERS] = words.pop(0)
         elif len(words) > 1 and words[0] in _NAMED_TAGS and words[0] not in tags:
             tags[words[0]] = words[1].strip()
             del words[:2]
@@ -367,6 +387,7 @@ class Limit(ScenarioModel):
             for figure in comparison.figures:
                 if not figure.is_live:
                     what = figure.name if figure.site is None else f"{figure.name} of a site"
+                    what += " of bystanders" if figure.is_of_bystanders else ""
                     raise ValueError(f"abort_after_s: {what} is known only when the run is over")
         return self
 

@@ -1,5 +1,6 @@
 """The figures of a run that limits may name, and the terms into which ``sim.scenario.limits.parser`` parses a limit."""
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
@@ -15,6 +16,18 @@ NAMED_TAGS = ("class", "node", "owner")
 """The tags of requests whose values a scenario names, as in ``node.server2``."""
 Tags = tuple[tuple[str, str], ...]
 """Pairs of a tag and its value (``sim.measure.request_table``)."""
+BYSTANDERS = "bystanders"
+"""The tag of the requests beside a fault or a large crowd (``sim.measure.faults.bystanders``). It is its own value."""
+LARGE_CROWD_MIN = 50
+"""Fewest drivers of a crowd that has bystanders. As for the headroom, fewer requests at once are no peak."""
+OWN = "own."
+"""Prefix of the figures that a user's behaviours record."""
+OWN_NAME = re.compile(r"[a-z][a-z0-9_]{0,39}")
+OWN_NAME_WORDS = "up to 40 lower-case letters, digits and _, with a letter first"
+OWN_NAMES_MAX = 50
+"""Most names of own figures in a run. Each figure gets a chart, and the page must stay small."""
+OWN_FUNCTIONS = ("count", "sum")
+"""The functions that only own figures have."""
 TOTAL_LATENCY = "total_latency_ms"
 MAILBOX_LENGTH = "mailbox_length"
 MQTT_MESSAGES = "mqtt_messages"
@@ -201,10 +214,20 @@ class Figure:
         return dict(self.tags).get("class")
 
     @property
+    def own_name(self) -> str | None:
+        """The name under which a behaviour records the figure, or None for a built-in figure."""
+        return self.name.removeprefix(OWN) if self.name.startswith(OWN) else None
+
+    @property
+    def is_of_bystanders(self) -> bool:
+        """Whether the figure has the tag ``bystanders``."""
+        return (BYSTANDERS, BYSTANDERS) in self.tags
+
+    @property
     def selection(self) -> Tags:
-        """All tags that a request must have to count, with its kind and outcome."""
-        others = ("kind", self.kind), ("outcome", self.outcome)
-        return *self.tags, *((tag, value) for tag, value in others if value is not None)
+        """The tags other than ``bystanders`` that a request must have to count, with its kind and outcome."""
+        tags = *self.tags, ("kind", self.kind), ("outcome", self.outcome)
+        return tuple((tag, value) for tag, value in tags if value is not None and tag != BYSTANDERS)
 
     @property
     def needs_nodes(self) -> bool:
@@ -220,7 +243,7 @@ class Figure:
     def is_live(self) -> bool:
         """Whether the figure is known during the run."""
         is_known = self.name in COUNTS or self.name in LIVE_SCALARS or self.name in LIVE_DISTRIBUTIONS
-        return is_known and self.site is None
+        return is_known and self.site is None and not self.is_of_bystanders
 
 
 @dataclass(frozen=True, slots=True)

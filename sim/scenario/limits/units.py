@@ -60,7 +60,10 @@ def unit_of(figure: Figure) -> str:
     """Return the name of a figure's unit."""
     if figure.function == RATE:
         return "/s"
-    return _UNIT_OF_NAME.get(figure.name) or _UNIT_OF_ENDING.get(figure.name.rpartition("_")[2], "count")
+    if figure.function == "count":
+        return "count"
+    plain = "count" if figure.own_name is None else "mean"  # an own figure need not be a whole number
+    return _UNIT_OF_NAME.get(figure.name) or _UNIT_OF_ENDING.get(figure.name.rpartition("_")[2], plain)
 
 
 def with_units_resolved(comparison: Comparison, text: str) -> Comparison:

@@ -153,17 +153,24 @@ def limits_of(scenario: Scenario) -> list[Limit]:
 
 
 def _is_used(limit: Limit) -> bool:
-    # The search sets the rate and the times itself.
-    return limit.strict and all(
-        figure.name in (*COUNTS, *OF_REQUESTS) and figure.function != RATE and figure.window_s is None
-        for figure in limit.comparison.figures
+    # The search sets the rate and the times itself, and plays no faults.
+    is_of_bystanders = any(figure.is_of_bystanders for figure in limit.comparison.figures)
+    return (
+        limit.strict
+        and not is_of_bystanders
+        and all(
+            figure.name in (*COUNTS, *OF_REQUESTS) and figure.function != RATE and figure.window_s is None
+            for figure in limit.comparison.figures
+        )
     )
 
 
 def left_out(scenario: Scenario) -> Iterator[str]:
     """Yield warnings about the scenario's limits and faults that steps leave out."""
     if unused := [limit.limit for limit in scenario.slo if not _is_used(limit)]:
-        used = "only strict limits about vehicles' requests, without a rate or a window, decide the capacity"
+        used = (
+            "only strict limits about vehicles' requests, without a rate, a window or bystanders, decide the capacity"
+        )
         yield f"{used}, so these are left out: {listed(unused)}"
     if scenario.faults or any(rate.per_hour for _, rate in scenario.random_faults.rates()):
         yield "the scenario's faults are left out: capacity is measured on a network without faults"

@@ -14,9 +14,11 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from pathlib import Path
 from statistics import fmean
+from typing import NamedTuple
 
 from sim.errors import ExperimentError
 from sim.measure.run_metadata import INVALID, VIRTUAL
+from sim.scenario.limits.terms import BYSTANDERS, OWN
 from sim.studies.experiments.agreement import DIFFERS, agreement_of, are_different_worlds
 from sim.studies.experiments.changes import BETTER, SAME, UNCLEAR, WORSE, Change, verdict_of
 from sim.studies.experiments.comparison_sides import Side, is_sweep, sides, values_by_seed
@@ -25,16 +27,18 @@ from sim.studies.experiments.measures import (
     DECIDED,
     ERRORS,
     MEASURES,
+    OF_CLASS,
     OF_LOAD,
     REVENUE,
     UNDECIDED,
     UNDECIDED_MAX,
     Measure,
+    further_measures,
 )
 from sim.studies.gate.judging import REAL_LEEWAY, VIRTUAL_LEEWAY, Judgement, judge
 from sim.studies.gate.sources import Leeway
 from sim.util.statistics.estimate import CONFIDENCE, difference, paired_difference, pooled_difference
-from sim.util.wording import listed, share
+from sim.util.wording import duration_ms, listed, share
 
 _NEGLIGIBLE = 0.001
 """Relative difference up to which two values count as the same.
@@ -46,6 +50,9 @@ _TOLERANCE = 0.05
 """The default tolerance, except for load tests."""
 _WITHOUT_OBSERVATIONS = {ALL_P99: -1, "reserve_p50_ms": -1, ERRORS: -1, "served_share": 1}
 """The figures that judge a load test's sweep without observations, each with its better direction."""
+_BYSTANDERS_FACTOR = 1.5
+_BYSTANDERS_MARGINS = 10
+"""The bystanders' p99 rests on a few requests. It raises a doubt beyond this factor on the tolerance, and so many margins."""
 _SET_BY_REMOTE_RUNS = ("time.start", "network.points_files")
 """Keys that a remote run writes into its scenario, so that they say nothing about the user's file."""
 _VIRTUAL_NOTE = (
@@ -72,6 +79,15 @@ class ComparisonOutcome(StrEnum):
     CHANGED = "CHANGED"
     """Only figures without a better and a worse direction differ."""
     SAME = "SAME"
+
+
+class OneSided(NamedTuple):
+    """A figure of the bystanders, of a class or of the user's own, which only one side has."""
+
+    cell: str
+    measure: Measure
+    before: float | None
+    after: float | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,6 +137,7 @@ class Comparison:
     """Settings of load tests with a run that fails as a run of the baseline did, with the reason."""
     has_one_pace: bool = True
     """Whether both sides were played at the same ``time.scale``. Virtual time has the scale 1."""
+    one_sided: list[OneSided] = field(default_factory=list)
 
     @property
     def outcome(self) -> ComparisonOutcome:
@@ -194,7 +211,10 @@ def compare_sides(one: dict[str, Side], other: dict[str, Side], tolerance: float
         for before, after in matched:
             judged = _judged(before, after, replace(leeway, tolerance=tolerance), len(matched))
             directions = {} if judged else _WITHOUT_OBSERVATIONS | ({DECIDED: 1} if before.has_load_of(after) else {})
-            judged = judgements[after.label] = judged or Judgement(doubts=[_without_observations(before, after)])
+            judged = judged or Judgement(doubts=[_without_observations(before, after)])
+            if doubt := _bystanders_doubt(before, after, replace(leeway, tolerance=tolerance)):
+                judged = replace(judged, doubts=[doubt, *judged.doubts], scope="")
+            judgements[after.label] = judged
             found += (Change.of_finding(after.label, harm, WORSE) for harm in judged.harms)
             found += (Change.of_finding(after.label, gain, BETTER) for gain in judged.gains)
             pairs += (
@@ -243,6 +263,7 @@ def compare_sides(one: dict[str, Side], other: dict[str, Side], tolerance: float
         },
         has_one_pace=all(first.scale == second.scale for first, second in matched),
         invalid_runs=[words for both in matched for words in _invalid_runs(*both)],
+        one_sided=[figure for both in matched for figure in _one_sided(*both)],
     )
 
 
@@ -251,6 +272,39 @@ def _judged(before: Side, after: Side, leeway: Leeway, settings: int) -> Judgeme
     if (early := before.played()) is None or (late := after.played()) is None:
         return None
     return judge(early, late, leeway, settings=settings, is_real=after.is_real, has_same_load=before.has_load_of(after))
+
+
+def _bystanders_doubt(before: Side, after: Side, leeway: Leeway) -> str:
+    """Return a sentence if the bystanders waited clearly longer after; else an empty text.
+
+    The gate can't tell: an event is too short for a lasting harm, and the bystanders' waits too mild for a short harm.
+    """
+    name = f"{BYSTANDERS}.p99_ms"
+    had_events = bool(_mean(before, f"{BYSTANDERS}.requests"))
+    early_ms = _mean(before, name if had_events else ALL_P99)
+    late_ms = _mean(after, name)
+    allowed_ms = _BYSTANDERS_FACTOR * (1 + leeway.tolerance) * early_ms + _BYSTANDERS_MARGINS * leeway.wait_margin_ms
+    if not early_ms or late_ms <= allowed_ms:
+        return ""
+    earlier = "it" if had_events else "the p99 of all requests"
+    return (
+        f"During crowds and faults, the bystanders' p99 was {duration_ms(late_ms)}; before, {earlier} was "
+        f"{duration_ms(early_ms)}."
+    )
+
+
+def _further(before: Side, after: Side) -> list[Measure]:
+    """Return the ``further_measures`` of both sides. A single class is left out, because it repeats the totals."""
+    names = [name for side in (before, after) for run in side.runs for name in run.figures]
+    classes = {name.rpartition(".")[0] for name in names if name.startswith(OF_CLASS)}
+    return further_measures(name for name in names if len(classes) > 1 or not name.startswith(OF_CLASS))
+
+
+def _one_sided(before: Side, after: Side) -> Iterator[OneSided]:
+    for what in _further(before, after):
+        early, late = (values_by_seed(side.runs, what.name).values() for side in (before, after))
+        if bool(early) != bool(late):
+            yield OneSided(after.label, what, fmean(early) if early else None, fmean(late) if late else None)
 
 
 def _without_observations(before: Side, after: Side) -> str:
@@ -288,9 +342,13 @@ def _warnings(name: str, settings: Sequence[Side]) -> Iterator[str]:
 def _comparable(before: Side, after: Side) -> list[Measure]:
     """Return the measures to compare: revenue only within one currency."""
     currency = before.currency if before.currency == after.currency else None
+    measures = sorted(MEASURES.values(), key=lambda measure: measure.name not in OF_LOAD)
+    # The latencies of simulated and of real groups are not comparable.
+    are_alike = before.is_real == after.is_real
+    further = [what for what in _further(before, after) if are_alike or what.name.startswith(OWN)]
     return [
         compared.in_currency(currency).for_load(after.load_s, after.scale)
-        for compared in sorted(MEASURES.values(), key=lambda measure: measure.name not in OF_LOAD)
+        for compared in (*measures, *further)
         if currency is not None or not compared.is_money
     ]
 

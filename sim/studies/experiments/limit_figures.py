@@ -1,4 +1,4 @@
-"""The figures of a sweep's limits as measures and as a table, which the page, the terminal and CI share."""
+"""The figures of a sweep's limits, bystanders and own figures as tables, which the page, the terminal and CI share."""
 
 from dataclasses import replace
 
@@ -7,8 +7,8 @@ from sim.scenario.limits.parser import parse_limit
 from sim.scenario.limits.terms import Number
 from sim.scenario.limits.units import compares_shares, shown_unit
 from sim.studies.experiments.answers.limits import hold_all
-from sim.studies.experiments.figures import format_interval
-from sim.studies.experiments.measures import SHARE, WATTS, Measure
+from sim.studies.experiments.figures import format_estimate, format_interval
+from sim.studies.experiments.measures import FURTHER, SHARE, WATTS, Measure
 from sim.studies.experiments.model import CellRow, SweepReport
 from sim.util.wording import NOTHING
 
@@ -40,6 +40,16 @@ def limit_table(report: SweepReport) -> Table:
     measures = limit_measures(report)
     rows = [[cell.label, *(_figure_words(measure, cell) for measure in measures)] for cell in report.cells]
     return Table("Limits", ["Setting", *(measure.title for measure in measures)], rows if measures else [])
+
+
+def further_tables(report: SweepReport) -> list[Table]:
+    """Return a table of the bystanders and a table of the own figures, as far as the sweep has such measures."""
+    tables = []
+    for title, prefix in FURTHER.items():
+        if measures := report.further(prefix):
+            rows = [[cell.label, *(format_estimate(measure, cell) for measure in measures)] for cell in report.cells]
+            tables.append(Table(title, ["Setting", *(measure.title for measure in measures)], rows))
+    return tables
 
 
 def _figure_words(measure: Measure, cell: CellRow) -> str:

@@ -6,10 +6,10 @@ from sim.report.text_table import Table
 from sim.studies.experiments.changes import BETTER, SAME, Change
 from sim.studies.experiments.comparison import Comparison, ComparisonOutcome
 from sim.studies.experiments.figures import format_value
-from sim.studies.experiments.measures import ALL_P99, DECIDED, DOUBLE_BOOKINGS, ERRORS, SHARE
+from sim.studies.experiments.measures import ALL_P99, DECIDED, DOUBLE_BOOKINGS, ERRORS, SHARE, further_measures
 from sim.studies.experiments.slice_chart import slice_chart
 from sim.studies.gate.judging import REQUESTS_MIN
-from sim.util.wording import count, margin, sentence
+from sim.util.wording import NOTHING, count, margin, sentence
 
 _MAIN_FIGURES = (DECIDED, ALL_P99, ERRORS, DOUBLE_BOOKINGS)
 """The four figures of a load report."""
@@ -60,8 +60,11 @@ def _of_setting(found: Comparison, cell: str, words: str) -> str:
 
 
 def main_changes(found: Comparison) -> list[Change]:
-    """Return the main figures of each setting."""
-    return [change for change in found.changes if change.finding is None and change.measure.name in _MAIN_FIGURES]
+    """Return the main figures of each setting, with those of the bystanders, the classes and the user's own."""
+    figures = [change for change in found.changes if change.finding is None]
+    further = further_measures(change.measure.name for change in figures)
+    names = {*_MAIN_FIGURES, *(measure.name for measure in further)}
+    return [change for change in figures if change.measure.name in names]
 
 
 def main_table(found: Comparison) -> Table:
@@ -75,6 +78,9 @@ def main_table(found: Comparison) -> Table:
         ]
         for change in main_changes(found)
     ]
+    for cell, measure, before, after in found.one_sided:
+        values = format_value(measure, before), format_value(measure, after)
+        rows.append([_of_setting(found, cell, measure.title), *values, NOTHING])
     return Table("Main figures", ["Figure", "Before", "After", "Difference"], rows)
 
 
@@ -84,7 +90,7 @@ def _difference_words(change: Change) -> str:
     if change.measure.unit == SHARE:
         return f"{margin(round(100 * difference, 2))} points"
     if change.before:
-        return f"{margin(round(100 * difference / change.before))} %"
+        return f"{margin(round(100 * difference / abs(change.before)))} %"
     return format_value(change.measure, difference)
 
 

@@ -1,9 +1,10 @@
 """The definitions of the measures that sweeps and comparisons show."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from math import inf
 
-from sim.scenario.limits.terms import HEADROOM
+from sim.scenario.limits.terms import BYSTANDERS, HEADROOM, OWN
 
 SHARE = "share"
 SECONDS = "s"
@@ -67,8 +68,8 @@ class Measure:
 
     @property
     def bounds(self) -> tuple[float, float]:
-        """The lowest and the highest possible value. Only money can be negative."""
-        if self.is_money:
+        """The lowest and the highest possible value. Only money and own figures can be negative."""
+        if self.is_money or self.name.startswith(OWN):
             return -inf, inf
         return 0.0, 1.0 if self.unit == SHARE else inf
 
@@ -230,6 +231,36 @@ _ALL = (
     Measure(MQTT_RATE, "MQTT messages a second", _NUMBER, 0, "Those that all nodes published and received together."),
 )
 MEASURES = {measure.name: measure for measure in _ALL}
+
+OF_CLASS = "class."
+FURTHER = {"Bystanders": BYSTANDERS, "Own figures": OWN}
+"""The ``further_measures`` that sweeps show: a title, and the beginning of the measures' names."""
+OWN_STATISTICS = ("mean", "p95", "sum")
+_OF_GROUPS = {
+    "requests": ("requests", _NUMBER),
+    "p50_ms": ("p50 latency", MILLISECONDS),
+    "p99_ms": ("p99 latency", MILLISECONDS),
+    "error_share": ("errors", SHARE),
+}
+"""The title and the unit of each statistic of the bystanders, or of a class of vehicles."""
+
+
+def further_measures(names: Iterable[str]) -> list[Measure]:
+    """Return the measures among ``names`` that only some scenarios have: of bystanders, classes and own figures.
+
+    Their names consist of a subject and a statistic: ``bystanders.p99_ms``, ``class.taxi.error_share``, ``own.tries.mean``.
+    """
+    found = []
+    for name in dict.fromkeys(names):
+        subject, _, statistic = name.rpartition(".")
+        if name.startswith(OWN):
+            found.append(Measure(name, f"{statistic}({subject})", _NUMBER, 0, "Of a figure that a behaviour records."))
+        elif subject == BYSTANDERS or name.startswith(OF_CLASS):
+            title, unit = _OF_GROUPS[statistic]
+            meaning = "Latencies are those of decided requests."
+            found.append(Measure(name, f"{subject.replace('.', ' ', 1)}: {title}", unit, 0, meaning))
+    return sorted(found, key=lambda measure: measure.name.rpartition(".")[0])
+
 
 OF_BOOKINGS = ("granted_per_h", "refused_share", "unanswered_share", "reserve_p99_ms")
 """Measures that are shown together, because a node that decides nothing refuses little, and is quick."""

@@ -2,18 +2,22 @@
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
+from math import inf
 
 from nodes.domain.amounts import NO_CURRENCY
 from sim.measure.billing import sales_of, share_within
-from sim.measure.columns import BOOKINGS, Outcome
+from sim.measure.columns import BOOKINGS, Operations, Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.drivers.vehicle_outcomes import SERVED, TOO_EXPENSIVE, waiting_time_s, wanted_charge
+from sim.measure.faults.bystanders import P99_REQUESTS_MIN, REQUESTS_MIN, bystander_rows
 from sim.measure.intervals import Interval, clipped
 from sim.measure.load_samples import arrivals_end_s, requests_per_h
 from sim.measure.node_record import NodeRecord
+from sim.measure.own_figures import statistic
 from sim.measure.points import use_by_point
 from sim.measure.propagation.lags import Propagation
 from sim.measure.recording import Recording
+from sim.measure.request_table import grouped
 from sim.measure.site_power.economics import sites_economics, total_of
 from sim.measure.site_power.power import SitePower, over_sites, sites_power
 from sim.measure.throughput import counted_rows
@@ -22,7 +26,7 @@ from sim.report.model import Report
 from sim.report.run_files import RunFiles
 from sim.report.site_power.balance import is_shared
 from sim.scenario.limits.of_sites import OF_POWER
-from sim.scenario.limits.terms import HEADROOM
+from sim.scenario.limits.terms import BYSTANDERS, HEADROOM, OWN
 from sim.scenario.report_kind import report_kind
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
@@ -39,6 +43,8 @@ from sim.studies.experiments.measures import (
     LATENCY,
     MQTT_RATE,
     OF_A_YEAR,
+    OF_CLASS,
+    OWN_STATISTICS,
     REVENUE,
     STALENESS,
     TOO_DEAR,
@@ -183,6 +189,9 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
         if figures[INTEREST] is None:
             del figures[INTEREST]
         currency = years[0].currency
+    for name, samples in records.recording.own_figures.items():
+        ordered = samples.ordered(from_s / records.recording.begin.scale, inf)
+        figures |= {f"{OWN}{name}.{function}": statistic(function, ordered) for function in OWN_STATISTICS}
     histograms = {WAITING: Histogram(waits), LATENCY: Histogram(latencies_ms)}
     if report_kind(records.scenario, records.recording.begin.mode) == "load":
         of_load, decided_ms = _load_figures(records, from_s, until_s)
@@ -201,8 +210,7 @@ def _load_figures(records: Records, from_s: float, until_s: float) -> tuple[dict
     operations = records.recording.operations
     from_ns = from_s / records.recording.begin.scale * 1e9
     rows = [row for row, due_ns in enumerate(operations.intended_ns) if due_ns >= from_ns]
-    decided = counted_rows(operations, "goodput", rows)
-    decided_ms = [(operations.done_ns[row] - operations.intended_ns[row]) / 1e6 for row in decided]
+    decided_ms = _decided_ms(operations, rows)
     nodes = [used for used in records.recording.resources if used.name in records.scenario.network.node_ids]
     figures = {
         DECIDED: requests_per_h(records.recording, "goodput", from_s, until_s),
@@ -211,7 +219,27 @@ def _load_figures(records: Records, from_s: float, until_s: float) -> tuple[dict
         CPU: max((min(1.0, used.busy_share) for used in nodes if used.busy_share is not None), default=None),
         "sent_per_h": requests_per_h(records.recording, "offered", from_s, until_s),
     }
+    if bystanders := sorted(bystander_rows(records.recording).intersection(rows)):
+        figures |= _group_figures(BYSTANDERS, operations, bystanders)
+    for name, of_class in grouped(operations, "class", rows).items():
+        figures |= _group_figures(OF_CLASS + name, operations, of_class)
     return figures, decided_ms
+
+
+def _decided_ms(operations: Operations, rows: Sequence[int]) -> list[float]:
+    decided = counted_rows(operations, "goodput", rows)
+    return [(operations.done_ns[row] - operations.intended_ns[row]) / 1e6 for row in decided]
+
+
+def _group_figures(subject: str, operations: Operations, rows: Sequence[int]) -> dict[str, float | None]:
+    """Return the ``further_measures`` of a group of requests. Too few requests give no figure."""
+    decided_ms = sorted(_decided_ms(operations, rows))
+    return {
+        f"{subject}.requests": len(rows),
+        f"{subject}.p50_ms": percentile(decided_ms, 0.5) if len(decided_ms) >= REQUESTS_MIN else None,
+        f"{subject}.p99_ms": percentile(decided_ms, 0.99) if len(decided_ms) >= P99_REQUESTS_MIN else None,
+        f"{subject}.error_share": (len(rows) - len(decided_ms)) / len(rows) if len(rows) >= REQUESTS_MIN else None,
+    }
 
 
 def _staleness_ms(records: Records, from_s: float) -> Sequence[float]:

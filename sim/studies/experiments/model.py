@@ -8,7 +8,7 @@ from typing import Any
 from sim.measure.conclusion import Conclusion
 from sim.measure.run_metadata import FAIL, MODEL, PASS, VIRTUAL
 from sim.scenario.report_kind import OF_WISHES
-from sim.studies.experiments.measures import DECIDED, MEASURES, OF_CONTENTION, OF_LOAD, Measure
+from sim.studies.experiments.measures import DECIDED, MEASURES, OF_CONTENTION, OF_LOAD, Measure, further_measures
 from sim.studies.experiments.setting_names import STRATEGY, shapes_contention
 from sim.util.statistics.estimate import estimate
 
@@ -202,6 +202,10 @@ class SweepReport:
         if DECIDED in known and not self.has_wishes:
             known -= set(OF_WISHES)
         return [MEASURES[name] for name in names if name in known]
+
+    def further(self, prefix: str) -> list[Measure]:
+        """Return the measures of the bystanders or of own figures, by the beginning of their names."""
+        return further_measures(name for cell in self.cells for name in cell.estimates if name.startswith(prefix))
 
     @property
     def runs(self) -> int:

@@ -37,8 +37,9 @@ from sim.studies.experiments.figures import (
     sweep_figure,
 )
 from sim.studies.experiments.grid import yaml_text
-from sim.studies.experiments.limit_figures import limit_measures, limit_table, with_limits_as_estimates
+from sim.studies.experiments.limit_figures import further_tables, limit_measures, limit_table, with_limits_as_estimates
 from sim.studies.experiments.measures import (
+    FURTHER,
     MARGIN,
     MEASURES,
     MILLISECONDS,
@@ -156,6 +157,9 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         "ranking": ranking(report.cells),
         "leading": report.leading_measures,
         "limit_table": limit_table(report),
+        "further": [
+            (table, _panels(report, series, report.further(FURTHER[table.title]))) for table in further_tables(report)
+        ],
         "limit_panels": _panels(report, _series(of_limits), limit_measures(report)),
         "style": style_of_pages(),
         "script": _text(_STYLE_OF_RUNS / "report.js"),

@@ -11,7 +11,7 @@ from statistics import fmean
 
 from sim.scenario.site_power.economics import is_yearly
 from sim.studies.experiments.grid import Cell
-from sim.studies.experiments.measures import MEASURES, Measure
+from sim.studies.experiments.measures import MEASURES, Measure, further_measures
 from sim.studies.experiments.replication import Result, Task
 from sim.util.statistics.estimate import Estimate, estimate, pooled
 from sim.util.statistics.samples import ACCURACY, Histogram
@@ -19,16 +19,15 @@ from sim.util.statistics.samples import ACCURACY, Histogram
 
 def estimates_of(results: Sequence[Result]) -> dict[str, Estimate]:
     """Estimate every measure from the replications that have a value for the measure."""
-    found = {name: _estimate(measure, results) for name, measure in measures_of(results).items()}
-    return {
-        name: estimated.within(*MEASURES[name].bounds) for name, estimated in found.items() if estimated is not None
-    }
+    found = ((measure, _estimate(measure, results)) for measure in measures_of(results).values())
+    return {measure.name: estimated.within(*measure.bounds) for measure, estimated in found if estimated is not None}
 
 
 def measures_of(results: Sequence[Result]) -> dict[str, Measure]:
     """Return the measures whose values can be combined over these results: money only within one currency."""
     has_one = currency_of(results) is not None
-    return {name: measure for name, measure in MEASURES.items() if has_one or not measure.is_money}
+    further = further_measures(name for result in results for name in result.figures)
+    return {measure.name: measure for measure in (*MEASURES.values(), *further) if has_one or not measure.is_money}
 
 
 def currency_of(results: Sequence[Result]) -> str | None:

@@ -311,10 +311,10 @@ def differences(before: Sequence[Result], after: Sequence[Result]) -> dict[str, 
     """Return ``after`` minus ``before`` for every measure, with replications of the same seed paired."""
     earlier = {result.seed: result for result in before}
     pairs = [(earlier[result.seed], result) for result in after if result.seed in earlier]
-    found = {measure.name: _difference(measure, pairs) for measure in measures_of([*before, *after]).values()}
+    found = ((measure, _difference(measure, pairs)) for measure in measures_of([*before, *after]).values())
     return {
-        name: interval_of(estimated.within(*MEASURES[name].difference_bounds))
-        for name, estimated in found.items()
+        measure.name: interval_of(estimated.within(*measure.difference_bounds))
+        for measure, estimated in found
         if estimated is not None
     }
 

@@ -6,7 +6,7 @@ from sim.measure.run_metadata import FAIL, INVALID, PASS
 from sim.report.ci.ci_files import Case, write_ci_files
 from sim.report.text_table import Table
 from sim.studies.experiments.figures import format_estimate
-from sim.studies.experiments.limit_figures import limit_table
+from sim.studies.experiments.limit_figures import further_tables, limit_table
 from sim.studies.experiments.measures import DEFAULT_MEASURES, OF_GOSSIP
 from sim.studies.experiments.model import CellRow, SweepReport
 from sim.util.wording import count
@@ -24,6 +24,7 @@ def write_sweep_results(report: SweepReport, folder: Path) -> None:
     ]
     table = Table("", ["Setting", "Result", *(measure.title for measure in measures)], rows, words=2)
     parts: list[str | Table] = [report.scope or report.explanation, report.answer, table, limit_table(report)]
+    parts += further_tables(report)
     parts += (f"Warning: {text}" for text in report.warnings)
     write_ci_files(
         folder, report.name, report.verdict, [Case("sweep", "The sweep", verdict, report.explanation), *cases], parts

@@ -24,6 +24,7 @@ _BUSIER_MIN = 1.25
 """The factor from which the load generator was clearly slower."""
 _BUSIER_MAX = 4.0
 """The largest slowdown that is put down to the machine. A slow node can make the machine busy, too."""
+_OTHER_LOADS = "No lasting or severe harm showed, but the loads differ, so rate, CPU and memory were not judged."
 
 
 class Played(NamedTuple):
@@ -71,9 +72,7 @@ def judge(
         return Judgement(has_too_few=True)
     reverse = replace(forward, baseline=after, judged=before, pairs=[(late, early) for early, late in pairs])
     gains = list(reverse.findings(reverse.lasting_rule(leeway), leeway))
-    doubts = (
-        [] if has_same_load else ["No harm was found, but the loads differ, so rate, CPU and memory were not judged."]
-    )
+    doubts = [] if has_same_load else [_OTHER_LOADS]
     return Judgement(gains=gains, doubts=doubts, scope="" if gains or doubts else _scope(pairs, rule))
 
 

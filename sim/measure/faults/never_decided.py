@@ -1,0 +1,42 @@
+"""Counts the requests that were lost to their senders: no attempt got a decision."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from sim.measure.columns import Operations, Outcome
+from sim.measure.conclusion import Conclusion
+from sim.measure.request_table import CROWD
+from sim.util.wording import count
+
+
+@dataclass(frozen=True, slots=True)
+class NeverDecided(Conclusion):
+    """The requests during faults that got no decision after all retries. A request and its retries count once."""
+
+    count: int
+    of: int
+    """Number of requests with an attempt that was under way during a fault."""
+    drivers: int
+    """Number of drivers who sent the requests that were never decided."""
+
+    @property
+    def words(self) -> str:
+        """The figures as a sentence."""
+        requests = f"of the {count(self.of, 'request')} during faults"
+        if not self.count:
+            return f"Each {requests} was decided, at the latest by a retry."
+        verb = "was" if self.count == 1 else "were"
+        return f"{self.count:,} {requests} {verb} never decided, after all retries; that hit {count(self.drivers, 'driver')}."
+
+
+def never_decided(operations: Operations, rows: Iterable[int]) -> NeverDecided:
+    """Follow the attempts in ``rows`` to the last attempt of each request, and count the requests without a decision."""
+    retry = {earlier: row for row, earlier in operations.retry_of.items()}
+    last_rows = set(rows)
+    while retried := last_rows & retry.keys():
+        last_rows = (last_rows - retried) | {retry[row] for row in retried}
+    lost = [row for row in last_rows if operations.outcome[row] > Outcome.REFUSED and row not in operations.learned_ns]
+    vehicles = {operations.vehicle[row] for row in lost if operations.vehicle[row] >= 0}
+    crowd = operations.classes.get(CROWD)
+    of_crowds = sum(operations.vehicle_class[row] == crowd for row in lost)
+    return NeverDecided(len(lost), len(last_rows), len(vehicles) + of_crowds)
