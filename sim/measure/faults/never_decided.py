@@ -16,8 +16,10 @@ class NeverDecided(Conclusion):
     count: int
     of: int
     """Number of requests with an attempt that was under way during a fault."""
+    reads: int
+    """Number of searches and other reads among the requests that were never decided. A search has no retries."""
     drivers: int
-    """Number of drivers who sent the requests that were never decided."""
+    """Number of drivers with a change that was never decided."""
 
     @property
     def words(self) -> str:
@@ -25,8 +27,10 @@ class NeverDecided(Conclusion):
         requests = f"of the {count(self.of, 'request')} during faults"
         if not self.count:
             return f"Each {requests} was decided, at the latest by a retry."
+        parts = [f"{count(self.count - self.reads, 'change')} of {count(self.drivers, 'driver')}"]
+        parts += [count(self.reads, "search or read", "searches or reads")] if self.reads else []
         verb = "was" if self.count == 1 else "were"
-        return f"{self.count:,} {requests} {verb} never decided, after all retries; that hit {count(self.drivers, 'driver')}."
+        return f"{self.count:,} {requests} {verb} never decided, after all retries: {', and '.join(parts)}."
 
 
 def never_decided(operations: Operations, rows: Iterable[int]) -> NeverDecided:
@@ -36,7 +40,7 @@ def never_decided(operations: Operations, rows: Iterable[int]) -> NeverDecided:
     while retried := last_rows & retry.keys():
         last_rows = (last_rows - retried) | {retry[row] for row in retried}
     lost = [row for row in last_rows if operations.outcome[row] > Outcome.REFUSED and row not in operations.learned_ns]
-    vehicles = {operations.vehicle[row] for row in lost if operations.vehicle[row] >= 0}
-    crowd = operations.classes.get(CROWD)
-    of_crowds = sum(operations.vehicle_class[row] == crowd for row in lost)
-    return NeverDecided(len(lost), len(last_rows), len(vehicles) + of_crowds)
+    changes = [row for row in lost if operations.function[row] != operations.functions.get("read")]
+    vehicles = {operations.vehicle[row] for row in changes if operations.vehicle[row] >= 0}
+    of_crowds = sum(operations.vehicle_class[row] == operations.classes.get(CROWD) for row in changes)
+    return NeverDecided(len(lost), len(last_rows), len(lost) - len(changes), len(vehicles) + of_crowds)

@@ -165,3 +165,13 @@ def test_every_column_is_documented() -> None:
         section = next(each for each in sections if each.startswith(f"`{name}`"))
         listed = [line.split("|")[1] for line in section.splitlines() if line.startswith("| `")]
         assert [name for cell in listed for name in cell.replace("`", "").replace(",", " ").split()] == list(columns)
+
+
+def test_an_attempt_has_its_times_its_driver_and_its_key_as_text(tmp_path: Path) -> None:
+    run = MadeRun()
+    run.request(1, 0.5, late_s=0.25, vehicle=3, key="=1+1")
+    run.request(2, None, key="lost")
+    folder = run.write(tmp_path / "run")
+    write_requests(folder)
+    cells = [[row[name] for name in ("sent_s", "answered_s", "driver", "key")] for row in rows_of(folder, "requests")]
+    assert cells == [["1.25", "1.75", "driver-3", "'=1+1"], ["2.0", "", "driver-0", "lost"]]

@@ -40,7 +40,8 @@ class Attempt:
     @property
     def is_decided(self) -> bool:
         status = self.done.get("status", 500)
-        return self.done.get("type") in ("ok", "fail") and status != 429 and status < 500
+        is_abandoned = self.done.get("error") == "request-abandoned"
+        return self.done.get("type") in ("ok", "fail") and status != 429 and status < 500 and not is_abandoned
 
     @property
     def owner(self) -> str:

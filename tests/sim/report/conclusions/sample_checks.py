@@ -194,9 +194,9 @@ def never_decided(run: Played) -> int:
             len(under_way),
         )
     if report["faults"]:
-        senders = last.loc[sorted(of_all & lost)]
+        senders = last.loc[sorted(of_all & lost)].query("kind != 'read'")
         drivers = senders["vehicle"].nunique() + (senders["class"] == "crowd").sum()
-        assert report["never_decided"] == {"count": len(of_all & lost), "of": len(of_all), "drivers": drivers}
+        assert report["never_decided"] == {"count": len(of_all & lost), "of": len(of_all), "reads": len(of_all & lost) - len(senders), "drivers": drivers}
     return len(of_all & lost)
 
 

@@ -17,7 +17,7 @@ from sim.measure.conclusion import Conclusion
 from sim.report.run_files import read_run_files
 from sim.report.stories import Narrator, requests_of
 from tests.sim.cli.commands import command, recarga
-from tests.sim.report.conclusions import run_checks, study_checks
+from tests.sim.report.conclusions import run_checks, sample_checks, study_checks
 from tests.sim.report.conclusions.drawn import KINDS, drawn_scenario
 from tests.sim.report.conclusions.reader import Json, Played
 from tests.sim.report.conclusions.story_checks import check_stories
@@ -30,6 +30,8 @@ CHECKS_OF_RUNS = {
     "Fault": run_checks.faults,
     "Challenge": run_checks.untested_promises,
     "LimitVerdict": run_checks.limits,
+    "Bystanders": sample_checks.bystanders,
+    "NeverDecided": sample_checks.never_decided,
 }
 CHECKS_OF_STUDIES = {"Change": study_checks.comparison, "CellRow": study_checks.sweep}
 NIGHTLY_SEEDS = range(*map(int, os.environ.get("CONCLUSION_SEEDS", f"100:{100 + len(KINDS)}").split(":")))
