@@ -84,6 +84,7 @@ def _empty_database() -> bytes:
     """Return the file of a new node's database."""
     with closing(sqlite3.connect(":memory:")) as connection:
         connection.executescript((files("nodes.store.sqlite") / "schema.sql").read_text(encoding="utf-8"))
-        connection.execute("INSERT INTO node VALUES ('', ?, 1, 0, 0, 0, NULL, NULL)", [SCHEMA_VERSION])
+        insert = "INSERT INTO node (id, schema_version, epoch, ver, created_ms, started_ms) VALUES ('', ?, 1, 0, 0, 0)"
+        connection.execute(insert, [SCHEMA_VERSION])
         connection.commit()
         return connection.serialize()
