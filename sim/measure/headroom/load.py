@@ -66,6 +66,12 @@ class Demand:
         if is_of_crowd:
             self.of_crowds_s.append(due_s)
 
+    def extend(self, other: Demand) -> None:
+        """Add the requests of another demand."""
+        self.due_s.extend(other.due_s)
+        self.done_s.extend(other.done_s)
+        self.of_crowds_s.extend(other.of_crowds_s)
+
     def with_spill(self, period: Period, second_s: float) -> Period:
         """Return a period, lengthened to nearly a second after its last crowd, because that crowd's work goes on."""
         if not period.count(self.of_crowds_s):
@@ -114,6 +120,7 @@ def load_of(
     followers = {row for rows in crowds for row in rows[1:]}
     load = Load(users=users)
     arrived = set()
+    by_resources: defaultdict[frozenset[str], Demand] = defaultdict(Demand)
     for row, due_s in _first_attempts(operations):
         if row in left_out:
             continue
@@ -127,11 +134,13 @@ def load_of(
             resources |= {owner, owner + WRITER_SUFFIX}
             if row not in followers:
                 resources.add(BROKER)
-        for demand in (load.whole, *(load.by_resource[name] for name in resources)):
-            demand.add(due_s, done_s, is_of_crowd=row in of_crowds)
+        by_resources[frozenset(resources)].add(due_s, done_s, is_of_crowd=row in of_crowds)
         if (vehicle := operations.vehicle[row]) >= 0 and vehicle not in arrived:
             arrived.add(vehicle)
             load.arrivals.add(due_s, due_s)
+    for names, part in by_resources.items():
+        for demand in (load.whole, *(load.by_resource[name] for name in names)):
+            demand.extend(part)
     for node_id, times_s in calls.by_node_s.items():
         load.recorded_s += times_s
         in_storms_s = [at_s for at_s in times_s if any(storm.from_s <= at_s < storm.until_s for storm in calls.storms)]

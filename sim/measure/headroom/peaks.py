@@ -67,27 +67,32 @@ def peaks_of(
     }
     for from_s in sorted({*demand.due_s[::_STRIDE], *demand.of_crowds_s}):
         first = bisect_left(demand.due_s, from_s)
-        span = Period(from_s, from_s + second_s)
+        until_s = from_s + second_s
         while True:
+            length_s = until_s - from_s
+            requests = bisect_left(demand.due_s, until_s) - first
             # The middle request gives the step, so that a span which begins just before a crowd is judged with the crowd.
-            step = bisect_right(edges_s, demand.due_s[first + span.count(demand.due_s) // 2]) - 1
+            step = bisect_right(edges_s, demand.due_s[first + requests // 2]) - 1
             peak = peaks.get(step)
-            if peak is None or span.length_s >= peak.window.period.length_s - ROUNDING_S:
+            if peak is None or length_s >= peak.window.period.length_s - ROUNDING_S:
                 break
-            is_small = span.count(whole.due_s) < WINDOW_REQUESTS_MIN
-            count = _beyond_chance(demand, span, peak.window.period) if is_small else span.count(demand.due_s)
-            per_s = count / span.length_s
-            if per_s > peak.per_s:
-                peaks[step] = Peak(peak.window, span, per_s)
-            span = Period(from_s, span.until_s + span.length_s)
+            if requests / length_s > peak.per_s:  # the discount for chance can only lower the rate
+                span = Period(from_s, until_s)
+                is_small = span.count(whole.due_s) < WINDOW_REQUESTS_MIN
+                count = _beyond_chance(demand, span, requests, peak.window.period) if is_small else requests
+                if count / length_s > peak.per_s:
+                    peaks[step] = Peak(peak.window, span, count / length_s)
+            until_s += length_s
     return list(peaks.values())
 
 
-def _beyond_chance(demand: Demand, span: Period, window: Period) -> float:
+def _beyond_chance(demand: Demand, span: Period, requests: int, window: Period) -> float:
     """Return a span's requests, less those that chance may have added to the usual number; 0 if the span is no peak."""
-    both = Period(min(span.from_s, window.from_s), max(span.until_s, window.until_s))
     of_crowds = span.count(demand.of_crowds_s)
-    of_others = span.count(demand.due_s) - of_crowds
+    of_others = requests - of_crowds
+    if not of_crowds and of_others < _PEAK_REQUESTS_MIN:
+        return 0
+    both = Period(min(span.from_s, window.from_s), max(span.until_s, window.until_s))
     around = both.count(demand.due_s) - both.count(demand.of_crowds_s) - of_others
     usual = around / (both.length_s - span.length_s) * span.length_s
     excess = max(0, of_others - usual - _CHANCE * sqrt(usual)) if of_others >= _PEAK_REQUESTS_MIN else 0

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, fields, replace
 from io import StringIO
 from itertools import chain
+from types import NoneType
 from typing import Any, TextIO
 
 from sim.measure.columns import BOOKINGS, Outcome, Tally
@@ -17,6 +18,7 @@ from sim.report.model import Report
 from sim.report.tables.steps_table import steps_rows
 
 Row = Mapping[str, Any]
+_NO_TEXT = frozenset({int, float, NoneType})
 
 
 def tables(report: Report) -> dict[str, bytes]:
@@ -83,7 +85,9 @@ def _csv(rows: Sequence[Row]) -> bytes:
 
 def write_csv(file: TextIO, header: Iterable[str], rows: Iterable[Iterable[Any]]) -> None:
     """Write a table (RFC 4180) in which no cell is a formula, not even in the header. None is an empty cell."""
-    csv.writer(file).writerows(map(no_formula, row) for row in chain([header], rows))
+    csv.writer(file).writerows(
+        [cell if type(cell) in _NO_TEXT else no_formula(cell) for cell in row] for row in chain([header], rows)
+    )
 
 
 def no_formula(value: Any) -> Any:

@@ -50,13 +50,13 @@ class Occupancy:
     def _count_places(self) -> dict[int, list[int]]:
         counts: dict[int, list[int]] = defaultdict(([0] * len(Use)).copy)
         first_uses: dict[str, Use] = {}
-        for (point_id, use), periods in Counter((period.point_id, use) for use, period in self._current).items():
+        for (point_id, use), periods in Counter([(period.point_id, use) for use, period in self._current]).items():
             if use is Use.WAITING:
                 counts[self._place_of[point_id]][use] += periods
             elif periods > 1 and self._is_exact and use is Use.RESERVED:  # a station's late report may overlap a charge
                 first_uses[point_id] = Use.DOUBLE_BOOKED
-            else:
-                first_uses[point_id] = min(use, first_uses.get(point_id, use))
+            elif point_id not in first_uses or use < first_uses[point_id]:
+                first_uses[point_id] = use
         for point_id, use in first_uses.items():
             counts[self._place_of[point_id]][use] += 1
         return dict(counts)

@@ -43,7 +43,9 @@ def results() -> list[tuple[str, float | None]]:
 @pytest.mark.slow
 @pytest.mark.parametrize("mode", ["virtual", "model"])
 def test_limits_judge_own_figures_and_the_page_charts_them(mode: str) -> None:
-    write(RECORDING, "mean(own.tries) > 0.5", "sum(own.visits) < 4", "count(own.trys) == 0", "max(own.tries) < 9 from 1h")
+    write(
+        RECORDING, "mean(own.tries) > 0.5", "sum(own.visits) < 4", "count(own.trys) == 0", "max(own.tries) < 9 from 1h"
+    )
     said = recarga("run", "mine.yaml", "--mode", mode, "--out", "run")
     assert results() == [("PASS", 0.75), ("FAIL", 4), ("not tested", None), ("NO DATA", None)]
     assert "no behaviour recorded own.trys; did you mean 'tries'?" in said.out

@@ -79,7 +79,11 @@ def test_another_mix_of_kinds_is_no_harm(tmp_path: Path) -> None:
     [
         (100, 19, "19 bystanders: too few for a figure"),
         (19, 100, "100 bystanders: errors 0 %, p50 30.0 ms, p99 30.0 ms; too few requests before to compare"),
-        (20, 100, "20 requests before → 100 bystanders: errors 0 % → 0 %, p50 10.0 ms → 30.0 ms, p95 10.0 ms → 30.0 ms"),
+        (
+            20,
+            100,
+            "20 requests before → 100 bystanders: errors 0 % → 0 %, p50 10.0 ms → 30.0 ms, p95 10.0 ms → 30.0 ms",
+        ),
     ],
 )
 def test_the_numbers_of_requests_decide_the_figures(before: int, during: int, words: str, tmp_path: Path) -> None:

@@ -196,7 +196,12 @@ def never_decided(run: Played) -> int:
     if report["faults"]:
         senders = last.loc[sorted(of_all & lost)].query("kind != 'read'")
         drivers = senders["vehicle"].nunique() + (senders["class"] == "crowd").sum()
-        assert report["never_decided"] == {"count": len(of_all & lost), "of": len(of_all), "reads": len(of_all & lost) - len(senders), "drivers": drivers}
+        assert report["never_decided"] == {
+            "count": len(of_all & lost),
+            "of": len(of_all),
+            "reads": len(of_all & lost) - len(senders),
+            "drivers": drivers,
+        }
     return len(of_all & lost)
 
 

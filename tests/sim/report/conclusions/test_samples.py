@@ -62,6 +62,7 @@ def busy_scenario(seed: int) -> Json:
         canceller | {"name": "traveller", "share": 0.3, "trip_share": 1},
         canceller | {"name": "easy", "share": 0.3, "asks_for": "site"},
     ]
+    scenario["network"]["sites"] = [{"name": "Yard", "chargers": {"count": 4}, "vehicles_per_h": 3_600, "classes": ["easy"]}]
     scenario["time"]["drain_s"] = rng.choice([1, 5])
     return scenario | {"slo": LIMITS}
 
@@ -130,7 +131,7 @@ def test_a_comparison_shows_the_bystanders_and_each_class_beside_a_new_crowd(tmp
     said = recarga("compare", tmp_path / "calm", after.folder, "--out", page).out
     print(said)
     for text in (" ".join(said.split()), page_text(page)):
-        assert f"bystanders: requests – {len(sample_checks.all_bystanders(after))} " in text
+        assert f"bystanders: requests \N{EN DASH} {len(sample_checks.all_bystanders(after))} " in text
         assert "class crowd: p99 latency" in text
         assert "class charger: p99 latency" in text
         assert "No harm was found" not in text
