@@ -49,8 +49,9 @@ class Trace:
             name = called.__qualname__ if type(called) in _FUNCTIONS else called.__self__.get_coro().__qualname__
         except AttributeError:  # neither a Python function nor a step of a task
             name = getattr(called, "__qualname__", type(called).__qualname__)
-        label = self._labels.get(name)
-        if label is None:
+        try:
+            label = self._labels[name]
+        except KeyError:
             label = self._add_label(name)
         self._numbers.append(label + choice * _CHOICE_FACTOR if choice else label)
 

@@ -165,6 +165,7 @@ def _first_attempts(operations: Operations) -> Iterator[tuple[int, float]]:
         if row not in operations.retry_of:
             if (wait_s := last_wait_s.pop(vehicle, 0.0)) >= _HELD_UP_S_MIN:
                 held_up_s[vehicle] += wait_s
-            yield row, max(0.0, operations.intended_ns[row] / 1e9 - held_up_s.get(vehicle, 0.0))
+            due_s = operations.intended_ns[row] / 1e9
+            yield row, max(0.0, due_s - held_up_s[vehicle]) if vehicle in held_up_s else due_s
         if vehicle >= 0:
             last_wait_s[vehicle] = (operations.done_ns[row] - operations.first_due_ns(row)) / 1e9

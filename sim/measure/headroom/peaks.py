@@ -65,6 +65,7 @@ def peaks_of(
         step: Peak(window, window.period, window.period.count(demand.due_s) / window.period.length_s)
         for step, window in windows.items()
     }
+    lengths_s = {step: window.period.length_s for step, window in windows.items()}
     for from_s in sorted({*demand.due_s[::_STRIDE], *demand.of_crowds_s}):
         first = bisect_left(demand.due_s, from_s)
         until_s = from_s + second_s
@@ -74,11 +75,11 @@ def peaks_of(
             # The middle request gives the step, so that a span which begins just before a crowd is judged with the crowd.
             step = bisect_right(edges_s, demand.due_s[first + requests // 2]) - 1
             peak = peaks.get(step)
-            if peak is None or length_s >= peak.window.period.length_s - ROUNDING_S:
+            if peak is None or length_s >= lengths_s[step] - ROUNDING_S:
                 break
             if requests / length_s > peak.per_s:  # the discount for chance can only lower the rate
                 span = Period(from_s, until_s)
-                is_small = span.count(whole.due_s) < WINDOW_REQUESTS_MIN
+                is_small = (requests if demand is whole else span.count(whole.due_s)) < WINDOW_REQUESTS_MIN
                 count = _beyond_chance(demand, span, requests, peak.window.period) if is_small else requests
                 if count / length_s > peak.per_s:
                     peaks[step] = Peak(peak.window, span, count / length_s)

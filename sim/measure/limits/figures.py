@@ -9,7 +9,7 @@ from math import fsum, inf, nextafter
 from nodes.domain.ids import owner_of
 from sim.measure.actors import queue_lengths
 from sim.measure.contention.concentration import concentration, fairness
-from sim.measure.contention.race_count import count_races
+from sim.measure.contention.race_count import Races, count_races
 from sim.measure.drivers.vehicle_outcomes import NO_SHOW, ClassOutcomes
 from sim.measure.faults.bystanders import bystander_rows
 from sim.measure.headroom.estimate import Headroom
@@ -78,6 +78,8 @@ class Measured:
     """Whether ``rows`` is known to have no request that a retry follows."""
     node_record: NodeRecord = field(default_factory=lambda: NodeRecord(1, {}))
     headroom: Headroom = field(default_factory=Headroom)
+    races: Races | None = None
+    """The run's races, if they have been counted already."""
 
     def value(self, figure: Figure) -> float | None:
         """Return the value of a figure, or None if there is no data."""
@@ -339,6 +341,10 @@ class Measured:
         own = [figure(point) for point in self.points if point.max_power_w is not None]
         return sum(own) / len(own) if own else None
 
+    def race_count(self) -> int:
+        """Return the number of races that had a winner."""
+        return (self.races or count_races(self.recording.claims, self.recording.operations)).count
+
     def recovery(self) -> float | None:
         """Return the longest time from a fault's end to full recovery."""
         return self.recording.faults.longest_recovery_s(self.propagation)
@@ -362,7 +368,7 @@ _SCALARS: Mapping[str, Callable[[Measured], float | None]] = {
     "charging_share": lambda measured: measured.mean_of_points(lambda point: point.charging_share),
     "idle_share": lambda measured: measured.mean_of_points(lambda point: point.idle_share),
     "recovery_s": Measured.recovery,
-    "races": lambda measured: count_races(measured.recording.claims, measured.recording.operations).count,
+    "races": Measured.race_count,
     HEADROOM: lambda measured: measured.headroom.factor,
     "double_bookings": lambda measured: measured.double_bookings,
 }

@@ -62,7 +62,9 @@ def busy_scenario(seed: int) -> Json:
         canceller | {"name": "traveller", "share": 0.3, "trip_share": 1},
         canceller | {"name": "easy", "share": 0.3, "asks_for": "site"},
     ]
-    scenario["network"]["sites"] = [{"name": "Yard", "chargers": {"count": 4}, "vehicles_per_h": 3_600, "classes": ["easy"]}]
+    scenario["network"]["sites"] = [
+        {"name": "Yard", "chargers": {"count": 4}, "vehicles_per_h": 3_600, "classes": ["easy"]}
+    ]
     scenario["time"]["drain_s"] = rng.choice([1, 5])
     return scenario | {"slo": LIMITS}
 
