@@ -195,9 +195,11 @@ class Car:
             car.record("refusals")
         """
         client = self._driver.client
-        if not isinstance(name, str) or not OWN_NAME.fullmatch(name):
+        is_text = isinstance(name, str)
+        if not (is_text and OWN_NAME.fullmatch(name)):
             raise ValueError(f"expected a figure's name of {OWN_NAME_WORDS}; found {name!r:.80}")
-        if not isinstance(value, Real) or not abs(value) <= _VALUE_MAX:
+        is_number = isinstance(value, Real)
+        if not (is_number and abs(value) <= _VALUE_MAX):
             raise ValueError(f"{name}: expected a finite number of at most {_VALUE_MAX:g} in size, found {value!r:.80}")
         if name not in client.own_figures and len(client.own_figures) >= OWN_NAMES_MAX:
             raise ValueError(

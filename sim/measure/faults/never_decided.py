@@ -27,7 +27,8 @@ class NeverDecided(Conclusion):
         requests = f"of the {count(self.of, 'request')} during faults"
         if not self.count:
             return f"Each {requests} was decided, at the latest by a retry."
-        parts = [f"{count(self.count - self.reads, 'change')} of {count(self.drivers, 'driver')}"]
+        changes = self.count - self.reads
+        parts = [f"{count(changes, 'change')} of {count(self.drivers, 'driver')}" if changes else "no change"]
         parts += [count(self.reads, "search or read", "searches or reads")] if self.reads else []
         verb = "was" if self.count == 1 else "were"
         return f"{self.count:,} {requests} {verb} never decided, after all retries: {', and '.join(parts)}."

@@ -80,6 +80,7 @@ class Measured:
     headroom: Headroom = field(default_factory=Headroom)
     races: Races | None = None
     """The run's races, if they have been counted already."""
+    _bystanders: set[int] | None = None
 
     def value(self, figure: Figure) -> float | None:
         """Return the value of a figure, or None if there is no data."""
@@ -299,7 +300,9 @@ class Measured:
         rows = range(len(operations)) if self.rows is None else self.rows
         rows = selected(operations, replace(figure, kind=figure.kind or self.usual_kind).selection, rows)
         if figure.is_of_bystanders:
-            rows = sorted(bystander_rows(self.recording).intersection(rows))
+            if self._bystanders is None:
+                self._bystanders = bystander_rows(self.recording)
+            rows = sorted(self._bystanders.intersection(rows))
         return array("I", (row for row in rows if operations.done_ns[row] >= 0)) if self.skips_in_flight else rows
 
     @property
