@@ -7,10 +7,12 @@ import { t, tOrNull } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
 import { nameOfPoint, zoneAt } from "../core/point_store.js";
 import { useGet, useOnChange } from "../core/ui/hooks.js";
+import { beginning, placeName, wantedTime } from "../core/waiting.js";
 import { bookings } from "./bookings.js";
-import { beginning, placeName, wantedTime } from "./waiting.js";
 
 const HISTORY_MOST = 40;
+const MOVE_MS = 120_000; // at most between the two requests of a move, by two nodes' clocks
+const CANCELLED_FIRST = 2; // the further days of a cancelled series come last, or they would bury the receipts
 
 /** Return the props of the history's rows, newest first. */
 export function useHistory() {
@@ -28,8 +30,11 @@ export function useHistory() {
     const key = bill.session_id ?? bill.reservation_id ?? bill.id;
     rows.set(key, { key, item: bill, ...rows.get(key), bill });
   }
-  const atMs = ({ item }) => item.started_ms ?? beginning(item);
-  return [...rows.values()].sort((a, b) => atMs(b) - atMs(a)).slice(0, HISTORY_MOST);
+  const atMs = ({ item }) => item.started_ms ?? Math.min(beginning(item), item.released_ms ?? Infinity);
+  const newestFirst = [...rows.values()].sort((a, b) => atMs(b) - atMs(a));
+  const isCancelledAhead = ({ item, bill }) => bill === null && item.released_ms < item.start_ms;
+  const further = newestFirst.filter(isCancelledAhead).slice(CANCELLED_FIRST);
+  return [...newestFirst.filter((row) => !further.includes(row)), ...further].slice(0, HISTORY_MOST);
 }
 
 /** Return a row of a list of past charges: `name` and `facts` at its left, `result` and `note` at its right. */
@@ -73,7 +78,25 @@ function chargeOutcome(session, bill) {
   return { href: `#/receipt/${session.id}`, result, note: energy(session.energy_wh) };
 }
 
-function reservationOutcome({ status, reason }, bill) {
+/**
+ * Whether a cancelled reservation has moved to another point. Nodes record that only among their own points. To another
+ * node, an operator books the same time, and then cancels.
+ */
+function hasMoved(cancelled) {
+  const replacesIt = (other) =>
+    other.point_id !== cancelled.point_id &&
+    other.end_ms === cancelled.end_ms &&
+    other.created_ms > cancelled.created_ms &&
+    Math.abs(other.created_ms - cancelled.released_ms) < MOVE_MS &&
+    other.reason !== "operator";
+  return (
+    cancelled.reason === "relocated" || (cancelled.reason === "operator" && bookings("reservations").some(replacesIt))
+  );
+}
+
+function reservationOutcome(reservation, bill) {
+  const { status, reason } = reservation;
+  if (!bill && hasMoved(reservation)) return { result: t("mine.has_moved"), note: t("mine.reason.relocated") };
   const result = tOrNull(`reservation.${status}`) ?? status;
   if (bill) return billed(bill, result);
   return { result, note: status === "REJECTED" ? t("mine.trip_refused") : tOrNull(`mine.reason.${reason}`) };
