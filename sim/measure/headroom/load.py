@@ -11,6 +11,8 @@ from sim.measure.columns import Operations, column
 from sim.measure.recording import Recording
 from sim.scenario.quantities import BROKER, WRITER_SUFFIX
 
+AFTERWARDS_S = 1
+"""Time after a fault or a crowd in which the drivers who have waited go on, and gossip spreads the changes."""
 _SPILL_S = 0.95
 """How long a crowd's work may last. It is below a second, because a real crowd is due a moment after its step begins."""
 _HELD_UP_S_MIN = 0.5
@@ -31,6 +33,13 @@ class Period(NamedTuple):
     def count(self, ordered_s: Sequence[float]) -> int:
         """Return how many of the given times lie in the period."""
         return bisect_left(ordered_s, self.until_s) - bisect_left(ordered_s, self.from_s)
+
+
+def crowd_period(operations: Operations, rows: Sequence[int]) -> Period:
+    """Return the period in which a crowd kept the nodes busy."""
+    first_ns = min(operations.intended_ns[row] for row in rows)
+    last_ns = max(max(operations.sent_ns[row], operations.done_ns[row]) for row in rows)
+    return Period(first_ns / 1e9, last_ns / 1e9 + AFTERWARDS_S)
 
 
 class Calls(NamedTuple):
@@ -56,6 +65,12 @@ class Demand:
         self.done_s.append(done_s)
         if is_of_crowd:
             self.of_crowds_s.append(due_s)
+
+    def extend(self, other: Demand) -> None:
+        """Add the requests of another demand."""
+        self.due_s.extend(other.due_s)
+        self.done_s.extend(other.done_s)
+        self.of_crowds_s.extend(other.of_crowds_s)
 
     def with_spill(self, period: Period, second_s: float) -> Period:
         """Return a period, lengthened to nearly a second after its last crowd, because that crowd's work goes on."""
@@ -105,6 +120,7 @@ def load_of(
     followers = {row for rows in crowds for row in rows[1:]}
     load = Load(users=users)
     arrived = set()
+    by_resources: defaultdict[frozenset[str], Demand] = defaultdict(Demand)
     for row, due_s in _first_attempts(operations):
         if row in left_out:
             continue
@@ -118,11 +134,13 @@ def load_of(
             resources |= {owner, owner + WRITER_SUFFIX}
             if row not in followers:
                 resources.add(BROKER)
-        for demand in (load.whole, *(load.by_resource[name] for name in resources)):
-            demand.add(due_s, done_s, is_of_crowd=row in of_crowds)
+        by_resources[frozenset(resources)].add(due_s, done_s, is_of_crowd=row in of_crowds)
         if (vehicle := operations.vehicle[row]) >= 0 and vehicle not in arrived:
             arrived.add(vehicle)
             load.arrivals.add(due_s, due_s)
+    for names, part in by_resources.items():
+        for demand in (load.whole, *(load.by_resource[name] for name in names)):
+            demand.extend(part)
     for node_id, times_s in calls.by_node_s.items():
         load.recorded_s += times_s
         in_storms_s = [at_s for at_s in times_s if any(storm.from_s <= at_s < storm.until_s for storm in calls.storms)]
@@ -147,6 +165,7 @@ def _first_attempts(operations: Operations) -> Iterator[tuple[int, float]]:
         if row not in operations.retry_of:
             if (wait_s := last_wait_s.pop(vehicle, 0.0)) >= _HELD_UP_S_MIN:
                 held_up_s[vehicle] += wait_s
-            yield row, max(0.0, operations.intended_ns[row] / 1e9 - held_up_s.get(vehicle, 0.0))
+            due_s = operations.intended_ns[row] / 1e9
+            yield row, max(0.0, due_s - held_up_s[vehicle]) if vehicle in held_up_s else due_s
         if vehicle >= 0:
             last_wait_s[vehicle] = (operations.done_ns[row] - operations.first_due_ns(row)) / 1e9

@@ -4,15 +4,17 @@ from array import array
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import chain
-from math import inf, nextafter
+from math import fsum, inf, nextafter
 
 from nodes.domain.ids import owner_of
 from sim.measure.actors import queue_lengths
 from sim.measure.contention.concentration import concentration, fairness
-from sim.measure.contention.race_count import count_races
+from sim.measure.contention.race_count import Races, count_races
 from sim.measure.drivers.vehicle_outcomes import NO_SHOW, ClassOutcomes
+from sim.measure.faults.bystanders import bystander_rows
 from sim.measure.headroom.estimate import Headroom
 from sim.measure.node_record import NodeRecord
+from sim.measure.own_figures import statistic
 from sim.measure.points import PointFigures
 from sim.measure.propagation.lags import Propagation
 from sim.measure.recording import Recording
@@ -76,11 +78,16 @@ class Measured:
     """Whether ``rows`` is known to have no request that a retry follows."""
     node_record: NodeRecord = field(default_factory=lambda: NodeRecord(1, {}))
     headroom: Headroom = field(default_factory=Headroom)
+    races: Races | None = None
+    """The run's races, if they have been counted already."""
+    _bystanders: set[int] | None = None
 
     def value(self, figure: Figure) -> float | None:
         """Return the value of a figure, or None if there is no data."""
         if figure.name in OF_STATIONS:
             return None if self.ocpp is None else self.ocpp.value(figure)
+        if figure.own_name is not None:
+            return self._of_own(figure.own_name, figure)
         if figure.needs_nodes and not self.recording.begin.has_nodes:
             return None
         if figure.name in COUNTS:
@@ -107,6 +114,16 @@ class Measured:
         if figure.site is not None or figure.vehicle_class is not None:
             return self._of_group(figure)
         return _SCALARS[figure.name](self)
+
+    def _of_own(self, name: str, figure: Figure) -> float | None:
+        """Return a statistic of an own figure; None if the name is unknown, or the window lies after the run."""
+        samples = self.recording.own_figures.get(name)
+        from_s, until_s = self._span_s(figure)
+        if samples is None or from_s >= until_s or from_s > self.recording.duration_s:
+            return None
+        ordered = samples.ordered(from_s, until_s)
+        assert figure.function is not None
+        return fsum(ordered) / (until_s - from_s) if figure.function == RATE else statistic(figure.function, ordered)
 
     def _sites(self, figure: Figure) -> list[SitePower]:
         names = [site.site for site in self.power]
@@ -282,6 +299,10 @@ class Measured:
         operations = self.recording.operations
         rows = range(len(operations)) if self.rows is None else self.rows
         rows = selected(operations, replace(figure, kind=figure.kind or self.usual_kind).selection, rows)
+        if figure.is_of_bystanders:
+            if self._bystanders is None:
+                self._bystanders = bystander_rows(self.recording)
+            rows = sorted(self._bystanders.intersection(rows))
         return array("I", (row for row in rows if operations.done_ns[row] >= 0)) if self.skips_in_flight else rows
 
     @property
@@ -323,6 +344,10 @@ class Measured:
         own = [figure(point) for point in self.points if point.max_power_w is not None]
         return sum(own) / len(own) if own else None
 
+    def race_count(self) -> int:
+        """Return the number of races that had a winner."""
+        return (self.races or count_races(self.recording.claims, self.recording.operations)).count
+
     def recovery(self) -> float | None:
         """Return the longest time from a fault's end to full recovery."""
         return self.recording.faults.longest_recovery_s(self.propagation)
@@ -346,7 +371,7 @@ _SCALARS: Mapping[str, Callable[[Measured], float | None]] = {
     "charging_share": lambda measured: measured.mean_of_points(lambda point: point.charging_share),
     "idle_share": lambda measured: measured.mean_of_points(lambda point: point.idle_share),
     "recovery_s": Measured.recovery,
-    "races": lambda measured: count_races(measured.recording.claims, measured.recording.operations).count,
+    "races": Measured.race_count,
     HEADROOM: lambda measured: measured.headroom.factor,
     "double_bookings": lambda measured: measured.double_bookings,
 }

@@ -5,10 +5,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, fields, replace
 from io import StringIO
 from itertools import chain
+from types import NoneType
 from typing import Any, TextIO
 
 from sim.measure.columns import BOOKINGS, Outcome, Tally
 from sim.measure.drivers.vehicle_outcomes import VEHICLE_OUTCOMES, ClassOutcomes, Waiting
+from sim.measure.faults.bystanders import Experience
 from sim.measure.faults.effects import Moment, ViewsMeanwhile
 from sim.measure.site_power.power import OptimalSchedule, SitePower
 from sim.measure.stations import OcppAction, StationLoad
@@ -16,6 +18,7 @@ from sim.report.model import Report
 from sim.report.tables.steps_table import steps_rows
 
 Row = Mapping[str, Any]
+_NO_TEXT = frozenset({int, float, NoneType})
 
 
 def tables(report: Report) -> dict[str, bytes]:
@@ -45,7 +48,9 @@ def tables(report: Report) -> dict[str, bytes]:
         "lines": [asdict(line) for line in report.lines],
         "hours": [asdict(hour) for hour in report.service_by_hour],
         "attempts": _attempts(report),
-        "faults": [_flat(asdict(fault)) for fault in report.faults],
+        "faults": [_flat(asdict(fault), drop=("companies",)) for fault in report.faults],
+        "bystanders": [_flat(asdict(found)) for found in report.bystanders],
+        "own_figures": [_flat(asdict(own), drop=("step_s", "curves")) for own in report.own_figures],
         "gauges": [asdict(gauge) for gauge in report.gauges],
         "resources": [asdict(used) for used in report.resources],
     }
@@ -80,7 +85,9 @@ def _csv(rows: Sequence[Row]) -> bytes:
 
 def write_csv(file: TextIO, header: Iterable[str], rows: Iterable[Iterable[Any]]) -> None:
     """Write a table (RFC 4180) in which no cell is a formula, not even in the header. None is an empty cell."""
-    csv.writer(file).writerows(map(no_formula, row) for row in chain([header], rows))
+    csv.writer(file).writerows(
+        [cell if type(cell) in _NO_TEXT else no_formula(cell) for cell in row] for row in chain([header], rows)
+    )
 
 
 def no_formula(value: Any) -> Any:
@@ -88,7 +95,7 @@ def no_formula(value: Any) -> Any:
     return f"'{value}" if isinstance(value, str) and value[:1] in {"=", "+", "-", "@", "\t", "\r"} else value
 
 
-_OPTIONAL = {"waiting": Waiting, "mending": Moment, "mended": Moment, "views": ViewsMeanwhile}
+_OPTIONAL = {"waiting": Waiting, "mending": Moment, "mended": Moment, "views": ViewsMeanwhile, "before": Experience}
 """Types of the nested members that may be None. A table has these members' columns even then."""
 
 
