@@ -29,6 +29,7 @@ from sim.report.wording import (
     staleness,
     whole,
 )
+from sim.scenario.limits import terms
 from sim.scenario.limits.of_sites import OF_GROUPS
 from sim.scenario.limits.parser import parse_limit
 from sim.scenario.limits.terms import (
@@ -135,6 +136,12 @@ def limit_note(limit: LimitVerdict) -> str:
     return "; ".join(filter(None, (implied, limit.note)))
 
 
+def _evidence_id(figure: terms.Figure) -> str | None:
+    if figure.own_name:
+        return "own-figures"
+    return "effects" if figure.is_of_bystanders else _EVIDENCE.get(figure.name)
+
+
 def evidence_ids(report: Report, sections: Collection[str]) -> dict[str, str]:
     """Return for each failed limit the id of the page's part that shows its figure. ``sections`` are the page's sections."""
     present = {*sections, "charts"}
@@ -143,14 +150,7 @@ def evidence_ids(report: Report, sections: Collection[str]) -> dict[str, str]:
     found = {}
     for limit in report.slo:
         if limit.result == FAIL:
-            wanted = (
-                "own-figures"
-                if figure.own_name
-                else "effects"
-                if figure.is_of_bystanders
-                else _EVIDENCE.get(figure.name)
-                for figure in parse_limit(limit.limit).figures
-            )
+            wanted = map(_evidence_id, parse_limit(limit.limit).figures)
             found[limit.limit] = next((part for part in wanted if part and part in present), "verdicts")
     return found
 

@@ -1,6 +1,7 @@
 """The table and the charts of the figures that a user's behaviours have recorded."""
 
-from sim.report.figures.node_strips import Strip, strip
+from sim.report.figures.chart import Chart
+from sim.report.figures.node_strips import strip
 from sim.report.model import Report
 from sim.report.text_table import Table
 from sim.report.wording import duration, figure, whole
@@ -20,7 +21,7 @@ def table(report: Report) -> Table:
     return Table("Own figures", ["Own figure", "Count", "Sum", "Mean", "Min", "p50", "p95", "p99", "Max"], rows)
 
 
-def charts(report: Report) -> list[Strip]:
+def charts(report: Report) -> list[Chart]:
     """Return a chart for each figure that is not always 0."""
     found = []
     for own in report.own_figures[:OWN_NAMES_MAX]:  # each worker of the load generator has its own limit

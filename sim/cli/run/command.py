@@ -42,6 +42,7 @@ from sim.worlds.process import BrokerKind
 
 if TYPE_CHECKING:
     from sim.report.audited import Audited
+    from sim.report.model import Report
     from sim.runs.run_folder import RunFolder
     from sim.scenario.load import LoadedScenario
     from sim.worlds.containers.running_project import RunningProject
@@ -382,7 +383,7 @@ def report_on(
     remove_earlier_results(folder.path)
     report = audit_and_report(folder.path, runs_checks=runs_checks, audited=audited)
     if charts:
-        _write_charts(folder, json=json)
+        _write_charts(report, folder, json=json)
     if json:
         paths = {"folder": str(folder.path), "report": str(folder.report_html)}
         contention = {
@@ -396,10 +397,11 @@ def report_on(
     return _EXIT_CODES[report.verdict]
 
 
-def _write_charts(folder: RunFolder, *, json: bool) -> None:
+def _write_charts(report: Report, folder: RunFolder, *, json: bool) -> None:
     from sim.report.chart_files import write_charts
+    from sim.report.html import charts_of
 
-    files = write_charts(folder.report_html.read_text(encoding="utf-8"), folder.charts)
+    files = write_charts(charts_of(report), folder.charts)
     if json:
         say(event="charts", files=list(map(str, files)))
     else:

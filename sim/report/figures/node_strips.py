@@ -20,6 +20,7 @@ from sim.report.figures.canvas import (
     step_curve,
     text,
 )
+from sim.report.figures.chart import Chart
 from sim.report.figures.over_time import LEFT, RIGHT, clock_axis, strip_figure
 from sim.report.model import Report
 from sim.util.wording import numeral
@@ -35,11 +36,9 @@ _TOP = 22.0
 _FOOT = 40.0
 
 Series = Mapping[str, Sequence[float | None]]
-Strip = tuple[str, list[tuple[str, str]], Markup]
-"""A chart's title, its legend and its drawing."""
 
 
-def node_strips(report: Report, span_s: float) -> list[Strip]:
+def node_strips(report: Report, span_s: float) -> list[Chart]:
     """Return the charts that have something to show."""
     strips = []
 
@@ -73,7 +72,7 @@ def node_strips(report: Report, span_s: float) -> list[Strip]:
     return list(filter(None, strips))
 
 
-def strip(report: Report, title: str, unit: str, series: Series, step_s: float, span_s: float) -> Strip | None:
+def strip(report: Report, title: str, unit: str, series: Series, step_s: float, span_s: float) -> Chart | None:
     """Return a low chart with a curve for each series; None if all values are 0 or missing."""
     shown = {name: values[: ceil(span_s / step_s)] for name, values in series.items() if values}
     known = [value for values in shown.values() for value in values if value]
@@ -85,10 +84,10 @@ def strip(report: Report, title: str, unit: str, series: Series, step_s: float, 
 
     label = f"{title} over time; the highest value is {max(known):,.0f} ({unit})."
     drawings = (strip_figure(report, size, label, known, unit, draw, ",g", span_s, _HEIGHT) for size in (WIDE, NARROW))
-    return title, [(f"fill-{ink}", name) for name, ink in zip(shown, _INKS, strict=False)], joined(drawings)
+    return Chart(title, [(f"fill-{ink}", name) for name, ink in zip(shown, _INKS, strict=False)], joined(drawings))
 
 
-def _membership(report: Report, suspicions: Sequence[SharedSuspicion], span_s: float) -> Strip | None:
+def _membership(report: Report, suspicions: Sequence[SharedSuspicion], span_s: float) -> Chart | None:
     """Return the chart with a row for each node that others didn't hold to be alive."""
     suspected = list(dict.fromkeys(suspicion.node for suspicion in suspicions))
     if not suspected:
@@ -98,7 +97,7 @@ def _membership(report: Report, suspicions: Sequence[SharedSuspicion], span_s: f
     if len(rows) < len(suspected):
         title += f" (first {len(rows)} of {len(suspected)})"
     legend = [(_fill(state), state) for state in dict.fromkeys(suspicion.state for suspicion in suspicions)]
-    return title, legend, joined(_rows_figure(report, size, rows, suspicions, span_s) for size in (WIDE, NARROW))
+    return Chart(title, legend, joined(_rows_figure(report, size, rows, suspicions, span_s) for size in (WIDE, NARROW)))
 
 
 def _rows_figure(

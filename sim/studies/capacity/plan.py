@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from nodes.util.documents import DocumentError
 from sim.errors import BadSweep
 from sim.scenario.limits.parser import Limit
-from sim.scenario.limits.terms import COUNTS, OF_REQUESTS, RATE
+from sim.scenario.limits.terms import COUNTS, OF_REQUESTS, RATE, Figure
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Scenario
 from sim.util.wording import listed, numeral
@@ -154,15 +154,12 @@ def limits_of(scenario: Scenario) -> list[Limit]:
 
 def _is_used(limit: Limit) -> bool:
     # The search sets the rate and the times itself, and plays no faults.
-    is_of_bystanders = any(figure.is_of_bystanders for figure in limit.comparison.figures)
-    return (
-        limit.strict
-        and not is_of_bystanders
-        and all(
-            figure.name in (*COUNTS, *OF_REQUESTS) and figure.function != RATE and figure.window_s is None
-            for figure in limit.comparison.figures
-        )
-    )
+    return limit.strict and all(map(_is_plain, limit.comparison.figures))
+
+
+def _is_plain(figure: Figure) -> bool:
+    is_of_requests = figure.name in (*COUNTS, *OF_REQUESTS) and not figure.is_of_bystanders
+    return is_of_requests and figure.function != RATE and figure.window_s is None
 
 
 def left_out(scenario: Scenario) -> Iterator[str]:

@@ -130,7 +130,7 @@ def page_environment(*packages: str) -> Environment:
 
 def style_of_pages() -> Markup:
     """Return the style sheet of a run's report, with the additions for sweeps."""
-    sheets = (_STYLE_OF_RUNS / "report.css", _STYLE_OF_RUNS / "load.css", _OURS / "sweep.css")
+    sheets = (*(_STYLE_OF_RUNS / name for name in ("chart.css", "report.css", "load.css")), _OURS / "sweep.css")
     return Markup("".join(map(_text, sheets)))  # noqa: S704 - files of ours
 
 

@@ -60,5 +60,5 @@ def test_each_chart_of_the_page_becomes_a_file_with_title_legend_and_colours(tmp
         keys = [key.get("class") for key in root.findall(f"{SVG}rect")[1:]]
         assert root.findtext(f"{SVG}title")
         assert "var(" not in style
-        assert all(f".{key} {{ fill: #" in style for key in keys), file
+        assert all(re.search(rf"\.{key}\b[^{{]*{{ fill: #", style) for key in keys), file
     assert {"sent", "decided", "failed"} <= {words.text for words in ET.parse(files[0]).iter(f"{SVG}text")}

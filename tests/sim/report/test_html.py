@@ -166,7 +166,7 @@ def test_more_points_than_a_figure_holds_are_said_to_be_left_out(reported: Repor
 
 def test_text_can_be_read_against_its_background() -> None:
     """WCAG 2.2 AA: a contrast of 4.5 for text and 3 for what is drawn, in the light and in the dark."""
-    css = (files("sim.report") / "assets" / "report.css").read_text()
+    css = "".join((files("sim.report") / "assets" / name).read_text() for name in ("chart.css", "report.css"))
     light, dark = (dict(re.findall(r"--([\w-]+): (#\w{6});", block)) for block in css.split("@media", 2)[:2])
     for colours in (light, light | dark):
         for name in ("ink", "soft", "faint", "pass", "fail", "invalid"):
