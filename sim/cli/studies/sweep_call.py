@@ -3,12 +3,14 @@
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
+from itertools import chain
 
 from rich.table import Table
 from rich.text import Text
 
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
+from sim.report import text_table
 from sim.report.wording import listed
 from sim.scenario.limits.terms import HEADROOM
 from sim.studies.experiments.figures import format_estimate, format_range
@@ -37,6 +39,8 @@ _OF_BALANCE = (
     "bill_per_year_minor",
     "saving_per_year_minor",
 )
+_SIDE_BY_SIDE_MAX = 4
+"""Number of settings that fit a terminal as columns."""
 _EXIT_CODES = {
     "PASS": ExitCode.PASS,
     "INVALID": ExitCode.INVALID,
@@ -92,15 +96,10 @@ class Sweeping(SweepPlan):
                 report=str(page),
             )
             return
-        for names in _measures_by_table(report):
-            if shown := report.measured(names):
-                console().print(_table(report, shown))
-        for content in (limit_table(report), *further_tables(report)):
-            if content.rows:
-                table = Table(*content.columns, box=None)
-                for row in content.rows:
-                    table.add_row(*map(Text, row))
-                console().print(table)
+        if report.answer:
+            console().print(f"{report.answer}\n", markup=False)
+        for table in _tables(report):
+            console().print(table)
         if (ranked := ranking(report.cells)) is not None:
             console().print(_ranking_table(report, ranked))
         if report.assumptions and not report.leading_measures:  # most are about drivers; the page has them
@@ -111,8 +110,6 @@ class Sweeping(SweepPlan):
             *_cut_short(report),
         ]:  # beside the figures: what was printed at the start has scrolled away
             console().print(Text(f"WARNING: {message}", style="bold yellow"))
-        if report.answer:
-            console().print(report.answer, markup=False)
         verdict = (
             f"{report.scope} That makes the exit code 99."
             if report.scope
@@ -164,24 +161,54 @@ def _ranking_table(report: SweepReport, ranked: Ranking) -> Table:
     return table
 
 
-def _table(report: SweepReport, shown: list[Measure]) -> Table:
-    own_columns = report.axes if len(report.axes) == 1 or report.is_about_contention else []
+type _Column = tuple[str, list[str]]
+"""A title, and a cell for each setting."""
+
+
+def _tables(report: SweepReport) -> list[Table]:
+    """Return the figures in one table if the settings fit side by side, and otherwise in a table for each subject."""
+    subjects = [_measure_columns(report, report.measured(names)) for names in _measures_by_table(report)]
+    subjects += map(_figure_columns, (limit_table(report), *further_tables(report)))
+    subjects = list(filter(None, subjects))
+    settings = _setting_columns(report)
+    if len(subjects) > 1 and len(report.cells) <= _SIDE_BY_SIDE_MAX:
+        return [_table([title, *cells] for title, cells in chain(settings, *subjects))]
+    return [
+        _table(zip(*([title, *cells] for title, cells in (*settings, *columns)), strict=True)) for columns in subjects
+    ]
+
+
+def _figure_columns(table: text_table.Table) -> list[_Column]:
+    """Return a table's columns after the first, which names the settings."""
+    return [(title, [row[place] for row in table.rows]) for place, title in enumerate(table.columns) if place]
+
+
+def _table(rows: Iterable[Sequence[str]]) -> Table:
+    """Return a table whose first row is its header."""
+    header, *body = rows
+    table = Table(box=None)
+    for title in header:
+        table.add_column(Text(title))
+    for row in body:
+        table.add_row(*map(Text, row))
+    return table
+
+
+def _setting_columns(report: SweepReport) -> list[_Column]:
+    """Return the columns that name the settings, and count their runs."""
+    axes = report.axes if len(report.axes) == 1 or report.is_about_contention else []
+    names = [(axis.title, [value_words(axis.path, cell.settings[axis.path]) for cell in report.cells]) for axis in axes]
+    labels = ("", [cell.label for cell in report.cells])
+    return [*(names or [labels]), ("runs", [str(len(cell.runs)) for cell in report.cells])]
+
+
+def _measure_columns(report: SweepReport, measures: list[Measure]) -> list[_Column]:
     # Of one figure the lowest and the highest run are shown, too. With less power all still charge, but not in full.
     with_range = "satisfied_share" if any(".power." in axis.path for axis in report.axes) else "served_share"
-    table = Table(box=None)
-    for title in [axis.title for axis in own_columns] or [""]:
-        table.add_column(Text(title))
-    table.add_column("runs")
-    for measure in shown:
-        table.add_column(measure.title)
+    columns = []
+    for measure in measures:
+        estimates = [format_estimate(measure, cell) if measure.name in cell.estimates else "" for cell in report.cells]
+        columns.append((measure.title, estimates))
         if measure.name == with_range:
-            table.add_column("in single runs")
-    for cell in report.cells:
-        settings = [value_words(axis.path, cell.settings[axis.path]) for axis in own_columns] or [cell.label]
-        row = [*settings, str(len(cell.runs))]
-        for measure in shown:
-            row.append(format_estimate(measure, cell) if measure.name in cell.estimates else "")
-            if measure.name == with_range:
-                row.append(format_range(measure, cell))
-        table.add_row(*row)
-    return table
+            columns.append(("in single runs", [format_range(measure, cell) for cell in report.cells]))
+    return columns

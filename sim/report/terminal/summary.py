@@ -1,7 +1,7 @@
 """The summary after a run, and the details: coloured in a terminal, plain text otherwise."""
 
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from rich.console import Console
@@ -77,7 +77,7 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None, 
     if details:
         for section in _tables(report):
             head += _section(section)
-        head += _stories(report.promises) + styled([*_further_lines(report, run_dir), ""])
+        head += _stories(report.promises) + styled([*_lateness(report), *_further_lines(report, run_dir), ""])
     if report.kind == "load":
         head += _load_head(report)
     blocks = _load_blocks(report, details) if report.kind == "load" else _site_blocks(report, details)
@@ -191,10 +191,11 @@ def _section(section: Table) -> Block:
 
 
 def _tables(report: Report) -> list[Table]:
-    generator = ["", "Load generator", report.generator.verdict, _lateness(report)]
-    compared = [_compared(report.promises, [generator])] if report.run.has_nodes else []
-    requests = [_requests(report)] if report.operations or report.stations is None else []
-    sections = [*_bills(report), *_sites(report), *compared, *_limits(report), *_takeovers(report), *requests]
+    """Return the tables that the summary lacks. A load report's summary has the limits and the requests already."""
+    sections = [*_bills(report), *_sites(report), *_takeovers(report)]
+    if report.kind != "load":
+        sections += _limits(report)
+        sections += [_requests(report)] if report.operations or report.stations is None else []
     sections += [*_contended(report), *_ocpp(report)]
     if report.lines:
         sections.append(Table(waiting.TITLE, waiting.COLUMNS, waiting.rows(report), words=2))
@@ -320,11 +321,11 @@ def _last_lines(report: Report, run_dir: Path, details: bool) -> Iterator[str]:
     yield f"Report: {folder.report_html}"
 
 
-def _lateness(report: Report) -> str:
+def _lateness(report: Report) -> list[str]:
     late_ms = report.generator.late_ms_p99
-    if late_ms is None:
-        return ""
-    return "never late" if report.run.is_virtual else f"{duration_ms(late_ms)} late (p99)"
+    if late_ms is None or report.run.is_virtual:
+        return []
+    return [f"Load generator: {report.generator.verdict}, {duration_ms(late_ms)} late (p99)."]
 
 
 def _promises(promises: Mapping[str, Promise], mode: str) -> Table:
@@ -336,7 +337,7 @@ def _promises(promises: Mapping[str, Promise], mode: str) -> Table:
     return Table("", ["", "Promise", "Verdict", "Put to the test by"], rows, words=4)
 
 
-def _compared(promises: Mapping[str, Promise], more: Sequence[Sequence[str]] = ()) -> Table:
+def _compared(promises: Mapping[str, Promise]) -> Table:
     checked = {name: promise for name, promise in promises.items() if promise.verdict != NO_DATA}
     rows = [
         [name, PROMISES[name].title, promise.shown_verdict, _evidence(promise) + promise.excused_words]
@@ -345,7 +346,7 @@ def _compared(promises: Mapping[str, Promise], more: Sequence[Sequence[str]] = (
     unchecked = listed(name for name in promises if name not in checked)
     title = f"Promises ({unchecked}: no data)" if unchecked else "Promises"
     title = ". ".join([title, *_partly_checked(promises)])
-    return Table(title, ["", "Promise", "Verdict", "Evidence"], [*rows, *more], words=3)
+    return Table(title, ["", "Promise", "Verdict", "Evidence"], rows, words=3)
 
 
 def _partly_checked(promises: Mapping[str, Promise]) -> list[str]:

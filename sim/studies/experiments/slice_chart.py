@@ -7,7 +7,8 @@ from sim.measure.latency import ALL
 from sim.measure.observations import Label
 from sim.measure.timeline import LatencyColumn, LatencyOverTime
 from sim.report.figures.canvas import NARROW, WIDE, joined
-from sim.report.figures.node_strips import Strip, strip
+from sim.report.figures.chart import Chart
+from sim.report.figures.node_strips import strip
 from sim.report.figures.percentiles import percentiles_figure
 from sim.studies.experiments.comparison_sides import Side
 from sim.studies.gate.findings import Finding, subject_words, values_of
@@ -17,7 +18,7 @@ from sim.util.statistics.samples import percentile
 _LEGEND = [("fill-p50", "p50"), ("fill-p99", "p99"), ("", "solid: after; dashed: before")]
 
 
-def slice_chart(before: Side, after: Side, finding: Finding | None) -> Strip | None:
+def slice_chart(before: Side, after: Side, finding: Finding | None) -> Chart | None:
     """Return the chart of a finding's slice in two single runs; without a finding, of the waits of all requests."""
     assert after.report is not None
     assert after.load_s is not None
@@ -40,7 +41,7 @@ def slice_chart(before: Side, after: Side, finding: Finding | None) -> Strip | N
         percentiles_figure(after.report, later, size, description, span_s, earlier, axis=(source.words, source.unit))
         for size in (WIDE, NARROW)
     )
-    return title, _LEGEND, joined(drawings)
+    return Chart(title, _LEGEND, joined(drawings))
 
 
 def _by_block(side: Side, source: Source, label: Label) -> dict[int, list[float]]:

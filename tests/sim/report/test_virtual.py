@@ -33,8 +33,7 @@ def test_nothing_is_called_late(virtual: tuple[Report, str]) -> None:
     report, page = virtual
     assert "from the send time" not in page.partition("Glossary")[0]
     assert "In virtual time nothing is late" in page
-    row = next(line for line in _summary(report).splitlines() if "Load generator" in line)
-    assert row.split()[-2:] == ["never", "late"]
+    assert "Load generator" not in _summary(report)
 
 
 def test_milliseconds_are_called_virtual(virtual: tuple[Report, str]) -> None:
@@ -42,7 +41,7 @@ def test_milliseconds_are_called_virtual(virtual: tuple[Report, str]) -> None:
     report, page = virtual
     assert "milliseconds of virtual time" in page
     assert "all requests, simulated" in page
-    assert "Requests (latency in ms of virtual time)" in _summary(report)
+    assert "all requests, simulated" in _summary(report)
 
 
 def test_a_local_run_says_none_of_that(reported: Reported) -> None:

@@ -65,9 +65,7 @@ def test_a_row_tells_trips_and_one_tells_those_given_back(tmp_path: Path) -> Non
     run.request(2.0, f="cancel_trip", point=None)
     lines = _printed(tmp_path, run, KEPT, terminal=False).splitlines()
     rows = [re.split(" {2,}", line.strip())[:6] for line in lines if line.strip().startswith(("trip", "cancel"))]
-    in_details = [[name, "1", "1", "0", "0", "0"] for name in ("trip", "cancel trip")]
-    in_summary = [[name, "1", "0.0167/s", "1", "0", "0"] for name in ("trip", "cancel trip")]
-    assert rows == in_details + in_summary
+    assert rows == [[name, "1", "0.0167/s", "1", "0", "0"] for name in ("trip", "cancel trip")]
 
 
 @pytest.mark.slow
@@ -107,18 +105,14 @@ def test_an_audit_alone_can_be_printed(terminal: bool) -> None:
     assert "Load generator" not in text
 
 
-def test_limits_are_told_with_figure_and_margin(reported: Reported) -> None:
+def test_limits_are_told_once_with_their_figures(reported: Reported) -> None:
     """Also those that the run does not fail by, which say so."""
     report, folder = reported("ordinary")
-    text = _summary(report, folder, terminal=False)
-    lines = {
-        line.split("  ")[1].strip(): line.split()
-        for line in text[text.index("\nLimits") :].partition("\n\n")[0].splitlines()
-        if line.startswith("  ")
-    }
-    assert lines["p99(reserve.latency_ms) < 250"][-7] == "PASS"
-    assert lines["gini < 0.001 (not strict)"][-4] == "FAIL"
-    assert lines["offered > 100"][-3:] == ["2,800", "100", "2,700"]
+    rows = [re.split(" {2,}", line.strip()) for line in _summary(report, folder, terminal=False).splitlines()]
+    results = {row[0]: row[1:3] for row in rows}
+    assert results["p99(reserve.latency_ms) < 250"][0] == "PASS"
+    assert results["gini < 0.001"][0] == "MISSED"
+    assert [row[1:3] for row in rows if row[0] == "offered > 100"] == [["PASS", "2,800"]]
     assert report.verdict == "PASS"
 
 
