@@ -175,58 +175,74 @@ class Stay:
         ``end_civil_s`` is the end of the reserved window, in seconds since 1970. The outcome holds the bill.
         """
         driver = self.driver
-        client = self.driver.client
+        client = driver.client
         point_id = session["point_id"]
-        charge = self.charge_of(point_id)
         plan = driver.plan
         plugged_s = driver.now_s
-        overstay_s = plan.overstay_s
         window_end_s = end_civil_s - driver.civil_ms(0) / _MS
-        leaves_s = max(plugged_s, window_end_s + overstay_s)
-        leaves_when_full = plan.leaves_when_full and not overstay_s
+        leaves_s = max(plugged_s, window_end_s + plan.overstay_s)
+        leaves_when_full = plan.leaves_when_full and not plan.overstay_s
         if point_id in client.stations:
             return (yield from self._charge_at_station(session, window_end_s, leaves_s, leaves_when_full))
-        # 1. Charge. A driver who stays on, at a point with a tariff, reports when the vehicle is full, and waits again.
+
+        # 1. Charge. At a point with a tariff, a driver who stays on may report when the vehicle is full.
+        charge = self.charge_of(point_id)
         intake = charge.intake(plugged_s)
-        has_tariff = point_id in client.city.prices
-        tells_idle = has_tariff and plan.tells_idle and not leaves_when_full
+        tells_idle = point_id in client.city.prices and plan.tells_idle and not leaves_when_full
         until_full = leaves_when_full or tells_idle
         supply = connect(
             driver, session, intake, window_end_s, charge.phases, charge.phase_share, tells_when_full=until_full
         )
         yield from self._stay_plugged(session, intake, supply, window_end_s, leaves_s, until_full)
+
+        # 2. Stand idle, if the driver has reported that.
         if tells_idle and intake.full_s <= driver.now_s < leaves_s:
             leaves_s = self._leaves_idle_s(point_id, plugged_s, leaves_s, intake.full_s)
             if driver.now_s < leaves_s and (yield from self._send_reading(session, intake, "idle")):
                 yield from self._stay_plugged(session, intake, supply, window_end_s, leaves_s, when_full=False)
-        # 2. Unplug, and record what limited the stay.
+
+        # 3. Unplug, and stop the session.
         unplugged_s = driver.now_s
-        energy_wh = _whole_wh(intake, driver.now_s)
+        energy_wh = _whole_wh(intake, unplugged_s)
+        self._unplug(point_id, intake, supply, plugged_s)
+        times_s = plugged_s, window_end_s, leaves_s
+        self._note_stay(session, times_s, energy_wh, intake.full_s, is_shared=supply is not None)
+        outcome = yield from self._stop(session, energy_wh, round(end_civil_s * _MS))
+
+        # 4. Log the power that has flowed.
+        self._log(point_id, charge, plugged_s, window_end_s, unplugged_s, self._flowed(intake, outcome, unplugged_s))
+        return outcome
+
+    def _unplug(self, point_id: str, intake: Intake, supply: Supply | None, plugged_s: float) -> None:
+        """End the flow of power. The pauses of a shared supply are noted, because a tariff may price them."""
+        client = self.driver.client
+        now_s = self.driver.now_s
         if supply is not None:
             supply.unplug()
-        intake.offer(unplugged_s, 0.0)
-        if has_tariff and supply is not None:
-            client.tell_pauses(point_id, _pauses(intake.segments, plugged_s, min(unplugged_s, intake.full_s)))
-        self._note_stay(
-            session, (plugged_s, window_end_s, leaves_s), energy_wh, intake.full_s, is_shared=supply is not None
-        )
-        # 3. Stop the session, and log the power that has flowed.
+        intake.offer(now_s, 0.0)
+        if supply is not None and point_id in client.city.prices:
+            client.tell_pauses(point_id, _pauses(intake.segments, plugged_s, min(now_s, intake.full_s)))
+
+    def _stop(self, session: Json, energy_wh: int, end_ms: int) -> Generator[Event, Any, RequestOutcome]:
+        """Stop a session whose reservation ends at ``end_ms``, and tell the waiting drivers."""
+        driver = self.driver
         # The start's version is the reservation's, too, until the reservation is extended, as the node does at its end.
-        is_as_started = self._started == (session["id"], round(end_civil_s * _MS)) and unplugged_s < window_end_s - 1
+        is_as_started = self._started == (session["id"], end_ms) and driver.now_s < driver.simulated_s(end_ms) - 1
         version = session["witness"][1] if is_as_started and "witness" in session else None
         stop = Stop(session["id"], energy_wh, driver.id)
-        outcome = yield from driver.press(
-            "stop", point_id, stop, {"id": session["id"], "energy_wh": energy_wh}, version
-        )
-        client.queue.freed(point_id)
-        segments = intake.segments
+        asked = {"id": session["id"], "energy_wh": energy_wh}
+        outcome = yield from driver.press("stop", session["point_id"], stop, asked, version)
+        driver.client.queue.freed(session["point_id"])
         if outcome.kind == "ok":
-            driver.limited_by.update(self._limits_of(session, outcome.body, round(end_civil_s * _MS)))
-            ended_ms = outcome.body.get("ended_ms")
-            if ended_ms is not None and (ended_s := driver.simulated_s(ended_ms)) < unplugged_s - _IDLE_MIN_S:
-                segments = ended_at(segments, ended_s)  # the point had ended the session, and with it the power
-        self._log(point_id, charge, plugged_s, window_end_s, unplugged_s, segments)
+            driver.limited_by.update(self._limits_of(session, outcome.body, end_ms))
         return outcome
+
+    def _flowed(self, intake: Intake, stop: RequestOutcome, unplugged_s: float) -> list[Segment]:
+        """Return the power that has flowed: none after the point has ended the session by itself."""
+        ended_ms = stop.body.get("ended_ms") if stop.kind == "ok" else None
+        if ended_ms is not None and (ended_s := self.driver.simulated_s(ended_ms)) < unplugged_s - _IDLE_MIN_S:
+            return ended_at(intake.segments, ended_s)
+        return intake.segments
 
     def _charge_at_station(
         self, session: Json, window_end_s: float, leaves_s: float, when_full: bool
