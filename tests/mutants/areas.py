@@ -153,7 +153,7 @@ FURTHER_TESTS = {
     "nodes/domain/billing/step_doubts.py": ["nodes/features/timekeeping/test_stepped_clocks.py"],
     "nodes/domain/billing/time_doubt.py": ["nodes/features/stations/test_station_days.py"],
     "nodes/domain/billing/usage.py": ["nodes/domain/test_leap_rules.py", "nodes/features/timekeeping"],
-    "nodes/domain/billing/wrong_times.py": ["nodes/features/timekeeping"],
+    "nodes/domain/billing/wrong_times.py": ["nodes/domain/billing/test_wrong_times.py"],
     "nodes/domain/clock_steps.py": ["nodes/features/timekeeping/test_stepped_clocks.py"],
     "nodes/domain/drivers.py": _ACCESS_TESTS,
     "nodes/domain/leap_rules.py": ["nodes/features/timekeeping"],
