@@ -42,6 +42,7 @@ PROTECTED = {
         "nodes/actors/deadlines.py",
         "nodes/actors/idempotency_cache.py",
         "nodes/actors/mailbox.py",
+        "nodes/actors/versions.py",
     ],
     "the fuse": [
         "nodes/features/site_power/client_link.py",
@@ -129,6 +130,7 @@ _BILLING_TESTS = [
 _LEASE_TESTS = ["nodes/runtime/test_standby*.py", "nodes/cluster/test_lease*.py", "nodes/store/test_election*.py"]
 
 FURTHER_TESTS = {
+    "nodes/actors/versions.py": ["nodes/api/test_late_edits.py", "nodes/api/test_given_up_presses.py"],
     "nodes/actors": [
         "nodes/api/test_correcting_points.py",
         "nodes/api/test_locked_database.py",

@@ -320,9 +320,9 @@ def export_driver(
 def _exported_rows(table: Table, driver_id: str, cards: frozenset[str]) -> ColumnElement[bool]:
     """Return a condition that holds for all rows of a driver's export, and for few others."""
     c = table.c
-    in_json = json_text(driver_id).split('"')[1]
+    in_json = json_text(driver_id).split('"')[1]  # escaped, and up to the first quotation mark, as ``DriverInJson`` is
     match table.name:
-        case "journal":
+        case "journal":  # a session's readings are exported with the session
             return (DriverInJson(c.data) == in_json) & (c.type != "session.metered")
         case "idempotency_key":
             return (DriverInJson(c.fingerprint) == in_json) | (DriverInKey(c.key) == driver_id)
@@ -331,7 +331,7 @@ def _exported_rows(table: Table, driver_id: str, cards: frozenset[str]) -> Colum
         case "partner_bill":
             contract = _TABLES["contract"].c
             return c.contract_id.in_(select(contract.id).where(contract.driver_id == driver_id))
-        case "station":
+        case "station":  # no column names a driver, so ``_is_exported`` looks at each row
             return true()
         case "station_event":
             return c.id_tag.in_(sorted(cards))

@@ -43,6 +43,8 @@ _WITH_THREE_DIGITS = re.compile(r"[1-9]\d{0,2}[.,]\d{3}")
 
 _REPEATED = "rows that repeat a session are left out"
 _OTHERS = "rows with totals, or without a time and a station, are left out"
+_LAST_PART = -1
+"""Of a date and a time in two columns, the time."""
 _CREDITED = "credit CDRs and those that they cancel are left out"
 _NOT_CHARGED = "CDRs of reservations without a session are left out"
 
@@ -110,7 +112,7 @@ def parse_sessions(table: Table, replay: Replay) -> SessionFile:
         try:
             session = reader.read(row)
         except Flaw as flaw:
-            if flaw.meaning == "arrival" and not reader.is_of_session(row):
+            if flaw.meaning == "arrival" and not reader.looks_like_session(row):
                 file.others += 1
                 notes.add(_OTHERS, table.place(row.line))
                 continue
@@ -179,14 +181,16 @@ class _RowReader:
             return _CREDITED
         return _NOT_CHARGED if any(row.cells[at] == "#NA" for at in cells.indices.get("station", ())) else None
 
-    def is_of_session(self, row: Row) -> bool:
-        """Whether a row without a valid arrival says anything else of a session."""
+    def looks_like_session(self, row: Row) -> bool:
+        """Whether a row without a valid arrival is a broken session, and not a row of totals or of units."""
         cells = self._cells
         arrival = cells.text(row, "arrival")
         if is_total(arrival) or (not arrival and any(map(is_total, row.cells))):
-            return bool(cells.text(row, "departure", -1))
+            return bool(
+                cells.text(row, "departure", _LAST_PART)
+            )  # a station may be named "Total", but totals don't depart
         has_times = any(
-            re.search(r"\d", cells.text(row, meaning, -1)) for meaning in ("arrival", "departure", "duration")
+            re.search(r"\d", cells.text(row, meaning, _LAST_PART)) for meaning in ("arrival", "departure", "duration")
         )
         return has_times or bool(simplified(cells.text(row, "station")))  # not a row with units
 

@@ -112,16 +112,18 @@ class Machines:
             await asyncio.sleep(_POLL_S)
         if old.is_kept_down or old.is_retired:  # another fault has hit all processes of the node
             return
-        if old.is_listening:
+        if old.is_listening:  # the old process is alive, and has only lost its lock
             old.supersede()
             await old.disk.finished()
         else:
             old.kill()
-        successor = old
-        if old.is_running and not old.is_retired:
-            successor = self._add(old.id, machine_number(old.machine) + 1, old.disk.database.path.parent, old.url)
-            old.hand_over(successor)
-            self._shared.addresses.forget(old.url, old)
+        # Another fault may have retired the machine during the wait for its disk.
+        if not old.is_running or old.is_retired:
+            old.start_later(is_takeover=True)
+            return
+        successor = self._add(old.id, machine_number(old.machine) + 1, old.disk.database.path.parent, old.url)
+        old.hand_over(successor)
+        self._shared.addresses.forget(old.url, old)
         successor.start_later(is_takeover=True)
 
     def end(self, old: Host) -> None:

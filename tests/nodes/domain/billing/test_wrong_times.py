@@ -63,6 +63,15 @@ def test_a_later_bill_is_misdated_if_its_charge_ended_while_the_clock_was_ahead(
     assert wrong.has_dated(bill(90, ended, issued)) is is_misdated
 
 
+def test_an_error_of_less_than_a_leap_names_no_later_bill():
+    (wrong,) = wrong_after((100, 102, 0), (112, 110, 0))
+    assert not wrong.has_dated(bill(90, 105, 160))
+
+
+def test_a_second_pause_corrects_nothing():
+    assert wrong_after((100, 120, 20), (130, 150, 20)) == []
+
+
 @pytest.mark.parametrize(("issued", "is_misdated"), [(131, True), (160, False)])
 def test_without_the_errors_beginning_only_an_end_in_the_future_shows(issued, is_misdated):
     (wrong,) = wrong_after((150, 130, -20))
