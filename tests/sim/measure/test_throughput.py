@@ -44,7 +44,10 @@ class Recount:
                 name = "sent"
             else:
                 status = line.get("status") or 500
-                name = "failed" if status >= 500 or status == 429 else "decided"
+                is_undecided = (
+                    status >= 500 or status == 429 or line.get("error") in ("request-abandoned", "outcome-lost")
+                )
+                name = "failed" if is_undecided else "decided"
             self.events.append((name, line["f"], at_s))
             if due_s[line["process"]] < load_s <= at_s:
                 self.ends_s |= dict.fromkeys(["sent"] if name == "sent" else ["decided", "failed"], at_s + 1e-10)
