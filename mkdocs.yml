@@ -101,7 +101,6 @@ nav:
           - guides/reserve_a_trip.md
           - guides/import_drivers.md
           - guides/mail.md
-          - reference/mail.md
           - guides/erase_a_driver.md
       - Roaming:
           - guides/charge_at_partners.md
