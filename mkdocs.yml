@@ -48,6 +48,7 @@ nav:
           - guides/how_many_nodes.md
           - guides/measure_capacity.md
           - reference/report.md
+          - reference/limits.md
           - guides/sweep_and_compare.md
           - guides/load_test_in_ci.md
           - tutorials/test_your_server.md

@@ -17,6 +17,7 @@ fleet:
       walk_up_share: 1
       overstay_share: 0
       attempts_max: 1
+      think_s: 0                  # a refused driver leaves at once
       battery: {capacity_wh: 1000, soc_at_arrival: 0.99, taper_from: 1}   # room for 10 Wh
 slo:
   - rate(goodput) > 50/s          # users slow down with the server, so the rate is a result

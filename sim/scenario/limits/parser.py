@@ -306,7 +306,7 @@ class _Parser:
             raise self._wrong(f"there is no figure {name!r}; did you mean {meant!r}?")
         if name not in (*COUNTS, *DISTRIBUTIONS, *SCALARS, MQTT_MESSAGES):
             known = [*_ERROR_FIGURES, *figure_names(), BYSTANDERS]
-            hint = suggestion(name, known) or "; docs/reference/report.md lists the figures"
+            hint = suggestion(name, known) or "; docs/reference/limits.md lists the figures"
             if function is not None or "." in name:
                 hint += " (a class of vehicles is written class.NAME, and a node node.NAME)"
             raise self._wrong(f"there is no figure {name!r}{hint}")
@@ -363,7 +363,7 @@ class Limit(ScenarioModel):
 
     limit: Annotated[str, Field(min_length=3, max_length=300)]
     """The condition that must hold: ``p99(reserve) < 50ms``, ``error_rate < 1 %``, ``rate(goodput) > 100 from 1m until 2m``
-    (docs/reference/report.md, *Limits*)."""
+    (docs/reference/limits.md)."""
     strict: bool = True
     """Whether the run fails if the limit doesn't hold or can't be measured.
 

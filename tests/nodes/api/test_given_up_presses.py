@@ -285,3 +285,23 @@ async def test_a_cancellation_shows_what_waits_for_a_node_and_survives_a_restart
         assert (await ok(ana().get(f"/v1/reservations/{stops[2]['id']}")))["status"] == "RESERVED"
         again = await ok(ana().send("POST", "/v1/cancellations", {"items": items}, Idempotency_Key="several"))
         assert ([item["status"] for item in again["items"]], again["missing"]) == ([200, 200], [])
+
+
+async def test_a_wrong_version_is_refused_only_to_a_caller_whose_request_could_act(net):
+    operator = net.operator(at="server1", sub=uuid4().hex)
+    await ok(operator.send("POST", "/v1/points", {"id": "server1.versions", **POINT}), 201)
+
+    async def status(path, driver_id):
+        return (await operator.send("POST", f"{path}?if_version=999", {"driver_id": driver_id})).status
+
+    start = "/v1/points/server1.versions/start"
+    assert await status(start, "vera") == 412
+    session = await ok(operator.send("POST", f"{start}?if_version=0", {"driver_id": "vera"}), 201)
+    path = f"/v1/sessions/{session['id']}"
+    assert await status(start, "rui") == 409
+    assert await status(f"{path}/stop", "rui") == 404
+    assert await status("/v1/sessions/server1.versions.s1-999/stop", "vera") == 404
+    assert await status(f"{path}/stop", "vera") == 412
+    for wanted_wh in (9_000, 8_000):
+        needs = f"{path}/needs?if_version={session['needs_version']}"
+        session = await ok(operator.send("PUT", needs, {"wanted_wh": wanted_wh}))

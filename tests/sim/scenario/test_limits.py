@@ -111,7 +111,7 @@ def test_kinds_are_those_of_histories() -> None:
 
 
 def test_every_name_is_documented() -> None:
-    text = (Path(__file__).parents[3] / "docs/reference/report.md").read_text()
+    text = (Path(__file__).parents[3] / "docs/reference/limits.md").read_text()
     assert all(re.search(rf"`{name}`", text) for name in [*COUNTS, *DISTRIBUTIONS, *SCALARS])
 
 
