@@ -267,7 +267,12 @@ def fault_table(report: Report) -> Table:
 def never_decided_words(report: Report) -> str:
     """Return a sentence on the requests that all faults together lost; empty if no request met an error during a fault."""
     has_errors = any(fault.meanwhile.errors for fault in report.faults)
-    return report.never_decided.words if report.never_decided is not None and has_errors else ""
+    if report.never_decided is None or not has_errors:
+        return ""
+    if not report.never_decided.count or report.undecided_visits is None:
+        return report.never_decided.words
+    lost = count(report.undecided_visits, "driver")
+    return f"{report.never_decided.words} The run lost {lost} for lack of a decision; the others went on."
 
 
 def _fault_cells(report: Report, fault: Fault) -> list[str]:

@@ -305,6 +305,8 @@ class Report(BaseModel):
     """What each fault and each entry of large crowds cost the other requests."""
     never_decided: NeverDecided | None = None
     """The requests of all faults together that were never decided; None without faults, and in files of older versions."""
+    undecided_visits: int | None = None
+    """Number of drivers in the whole run who gave up or were lost for lack of a decision; None in files of older versions."""
     own_figures: list[OwnFigure] = []
     """The figures that the user's behaviours have recorded."""
 

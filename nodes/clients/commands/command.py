@@ -73,11 +73,16 @@ _EXIT_CODES: tuple[tuple[type[ClientError], ExitCode], ...] = (
 )
 
 
+def _has_spent_key(error: ClientError) -> bool:
+    """Whether the request was given up, so that each repetition with its key gets the same error."""
+    return isinstance(error, Problem) and error.kind in ("request-abandoned", "outcome-lost")
+
+
 def exit_code_of(error: ClientError) -> ExitCode:
     """Return the exit code of a command that fails with this error."""
     if isinstance(error, MissingNode) and error.reason == "token_refused":
         return ExitCode.NOT_ALLOWED
-    if isinstance(error, Problem) and error.kind in ("request-abandoned", "outcome-lost"):
+    if _has_spent_key(error):
         return ExitCode.UNREACHABLE
     return next((code for kind, code in _EXIT_CODES if isinstance(error, kind)), ExitCode.ERROR)
 
@@ -423,7 +428,7 @@ def run(settings: Settings, function: Callable[[CommandContext], Awaitable[None]
     try:
         asyncio.run(main())
     except ClientError as error:
-        code = exit_code_of(error)
+        code = ExitCode.REFUSED if settings.has_key and _has_spent_key(error) else exit_code_of(error)
         print_error(settings, error)
     except KeyboardInterrupt:
         code = ExitCode.INTERRUPTED
@@ -449,8 +454,9 @@ def print_error(settings: Settings, error: ClientError) -> None:
         lines = [localizer("stop_refused", n=error.stop + 1, why=lines[0])]
     if isinstance(error, Problem) and error.alternative is not None:
         lines.append(localizer.offer(error.alternative, now))
-    is_lost = isinstance(error, Problem) and error.kind == "outcome-lost"
-    if error.outcome == OUTCOME_UNKNOWN and error.key is not None and not is_lost:
+    if _has_spent_key(error):
+        lines += [localizer("spent_key")] if settings.has_key else []
+    elif error.outcome == OUTCOME_UNKNOWN and error.key is not None:
         lines.append(localizer("retry_key", key=error.key))
     for line in lines:
         typer.echo(f"recarga: {line}", err=True)

@@ -247,6 +247,8 @@ class VehicleOutcomes:
         """Number of vehicles whose visit a scenario key limited, by key and then by class."""
         self.unanswered = 0
         """Number of drivers who wanted to charge, and gave up after a request that no node decided."""
+        self.undecided_visits = 0
+        """Number of all drivers who gave up or were lost for lack of a decision, whatever they came for."""
         self.turned_away = 0
         """Number of the ``unanswered`` drivers whose last request a busy node turned away."""
         self.start_refusals: Counter[str] = Counter()
@@ -262,6 +264,7 @@ class VehicleOutcomes:
         for key in keys:
             if key != NO_RESPONSE_KEY or wanted_charge(value):  # counts the same drivers as ``unanswered``
                 self.limited_by[key][class_name] += 1
+        self.undecided_visits += NO_RESPONSE_KEY in keys or value["fate"] == "lost"
         if not wanted_charge(value):
             self.looks_ms.append((value["decided_ms"], ended_ms or value["decided_ms"]))
             return

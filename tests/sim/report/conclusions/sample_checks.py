@@ -202,6 +202,9 @@ def never_decided(run: Played) -> int:
             "reads": len(of_all & lost) - len(senders),
             "drivers": drivers,
         }
+        fates = [line["value"] for line in run.lines if line["f"] == "fate"]
+        ended = [fate["fate"] == "lost" or "client" in fate.get("limited_by", ()) for fate in fates]
+        assert report["undecided_visits"] == sum(ended)
     return len(of_all & lost)
 
 
