@@ -14,6 +14,7 @@ from functools import cache
 from pathlib import Path
 from random import Random
 from types import ModuleType
+from zlib import crc32
 
 import hypothesis.strategies
 import pytest
@@ -66,6 +67,7 @@ def pytest_configure(config: pytest.Config) -> None:
     for kind in ("long", "nightly"):
         config.addinivalue_line("markers", f"{kind}_for(*ids): the cases with one of these parameter ids are {kind}")
         config.addinivalue_line("markers", f"{kind}_except(*ids): the cases without any of these ids are {kind}")
+    config.addinivalue_line("markers", "nightly_but_one_in(n): of many similar cases, CI runs about one in n")
     config.addinivalue_line("markers", "browser: may open pages in Chromium; set by tests/conftest.py")
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -97,6 +99,8 @@ def pytest_itemcollected(item: pytest.Item) -> None:
             for marker in item.iter_markers(name):
                 if any(f"-{each}-" in ids for each in marker.args) == is_marked_if_named:
                     item.add_marker(kind)
+    if (sample := item.get_closest_marker("nightly_but_one_in")) and crc32(ids.encode()) % sample.args[0]:
+        item.add_marker("nightly")
     if item.get_closest_marker("nightly"):
         item.add_marker("long")
 

@@ -97,7 +97,9 @@ async def test_another_node_forwards_changes_and_learns_of_retirement_and_compan
         changes = {"max_power_w": 50_000, "connector": "CHADEMO", "currency": "EUR"}
         point = await ok(other, "PATCH", CENTRO, changes | {"location": {"address": None}, "retired": True})
         assert (changes.items() <= point.items(), point["location"]["address"]) == (True, None)
-        assert await ok(other, "PUT", "/v1/company?node=server1", {"name": " Sol "}) == {
+        company = await ok(other, "PUT", "/v1/company?node=server1", {"name": " Sol "})
+        assert company == {
+            "version": company["version"],
             "node": "server1",
             "name": "Sol",
             "address": None,

@@ -137,6 +137,7 @@ async def test_the_stops_of_a_trip_are_found_on_all_points_and_no_others(world: 
 @pytest.mark.parametrize("life", LIVES.values(), ids=LIVES)
 @pytest.mark.nightly_for("postgres")
 @played
+@pytest.mark.nightly_but_one_in(3)
 async def test_a_trip_is_found_as_it_is(world: StoreWorld, life: tuple[TripEvent, ...], together: bool) -> None:
     """Group commit decides what shares a transaction; nothing may depend on it."""
     store = world.new()

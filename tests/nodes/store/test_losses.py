@@ -95,6 +95,7 @@ async def new_bill(client: Client) -> int:
 
 
 @pytest.mark.parametrize("name", TABLES)
+@pytest.mark.nightly_but_one_in(4)
 def test_every_change_of_a_table_is_noticed_or_harmless(tmp_path: Path, name: str) -> None:
     table = Row.metadata.tables[name]
     draw = random.Random(name)

@@ -94,6 +94,7 @@ def service(tmp_path):
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("FILE_SEEDS", str(len(ACTS))))))
+@pytest.mark.nightly_except("2", "3", "4")
 def test_every_change_is_in_the_node_or_in_a_named_file(service, tmp_path, seed):
     rng = Random(seed)
     act = ACTS[seed % len(ACTS)]

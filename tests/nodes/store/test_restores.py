@@ -139,6 +139,7 @@ def drawn_steps(seed):
 @pytest.mark.parametrize(
     "seed", [*range(QUICK_SEEDS), *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(QUICK_SEEDS, 40))]
 )
+@pytest.mark.nightly_except("0", "1")
 async def test_a_start_opens_the_alert_exactly_after_a_loss(tmp_path, seed):
     machine = Machine(tmp_path, Random(seed))
     story = []

@@ -74,6 +74,7 @@ def _violations(folder, promise):
     return found.violation_count, [violation.message for violation in found.violations]
 
 
+@pytest.mark.nightly_except("group-ignored", "retry-forgotten", "no-show-kept", "abandoned-acts-later")
 def test_a_fault_after_the_last_request_excuses_nothing(planted):
     promise, folder = planted
     number, messages = _violations(folder, promise)

@@ -91,6 +91,7 @@ def drawn_scenario(seed: int) -> dict:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", [*range(6), *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(6, 40))])
+@pytest.mark.nightly_except("2", "3", "4")
 def test_every_rate_and_peak_agrees_with_the_history(tmp_path: Path, seed: int) -> None:
     scenario = drawn_scenario(seed)
     fault = scenario["faults"][0]

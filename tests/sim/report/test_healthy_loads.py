@@ -43,6 +43,7 @@ def outcomes_of_chargers(folder):
     return [line["value"] for line in history(folder) if line["f"] == "fate" and line["class"] in charging]
 
 
+@pytest.mark.nightly_except("spike", "users", "match_night")
 def test_the_report_of_a_shipped_load_test_agrees_with_its_history(shipped):
     name, folder, text = shipped
     page = head_and_drivers(folder)

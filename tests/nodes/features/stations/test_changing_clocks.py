@@ -152,6 +152,7 @@ def played(folder, seed):
 @pytest.mark.parametrize(
     "seed", sorted({*range(int(os.environ.get("RECARGA_DRAWN_DAYS", "15"))), SUMMER_TIME_AFTER_A_BACKLOG})
 )
+@pytest.mark.nightly_but_one_in(3)
 def test_a_right_clock_gives_right_bills_and_a_wrong_clock_right_or_named_ones(tmp_path, seed):
     day, results = played(tmp_path, seed)
     assert all(is_right or is_named for is_right, is_named in results), (results, day.story)

@@ -189,6 +189,7 @@ def played(folder: Path, seed: int, behind_s: int = 0, node_ahead_s: int = 0) ->
 
 
 @pytest.mark.parametrize("seed", sorted({*range(DAYS), CARD_HANDED_ON_DURING_LEAP, DELAY_EQUAL_TO_FORMER_ERROR}))
+@pytest.mark.nightly_but_one_in(4)
 def test_a_wrong_clock_changes_no_watched_bill_and_no_other_bill_in_silence(tmp_path: Path, seed: int) -> None:
     random = Random(f"error {seed}")
     error_s = random.choice((-1, 1)) * round(10 ** random.uniform(1, 4.5))

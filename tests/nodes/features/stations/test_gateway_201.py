@@ -95,6 +95,7 @@ async def test_pending_stations_get_a_security_error(place: Site) -> None:
     ("with_evse", "with_card"), [(0, 0), (0, 1), (1, 0)], ids=["together", "cable first", "card first"]
 )
 @pytest.mark.long_except("order0", "order5")
+@pytest.mark.nightly_but_one_in(3)
 async def test_a_charge_that_names_its_evse_once_is_billed_there(
     place: Site, order: tuple[int, ...], with_evse: int, with_card: int
 ) -> None:

@@ -95,6 +95,7 @@ class Garage:
 @pytest.mark.parametrize("card", [{}, {"idTag": "ana1"}], ids=str)
 @pytest.mark.parametrize("first_wh", [0, 700_000])
 @story
+@pytest.mark.nightly_but_one_in(4)
 async def test_charges_with_an_id_that_the_station_makes_up_are_billed(garage, name, card, first_wh):
     for start_wh, energy_wh in (first_wh, 8_000), (first_wh and first_wh + 8_000, 5_000):
         await garage.start("ANA1", start_wh)
@@ -235,6 +236,7 @@ async def test_a_bill_that_ended_here_after_its_stop_takes_nothing_of_the_next_c
 @pytest.mark.parametrize("name", [-1, 0, 2**63 - 1])
 @pytest.mark.parametrize("starts_wh", [(20_000, 83_000), (20_000, 23_001), (20_000, 24_000), (0, 0)], ids=str)
 @story
+@pytest.mark.nightly_but_one_in(4)
 async def test_the_stop_of_a_refused_card_leaves_its_charge_at_the_other_connector(garage, starts_wh, name, reason):
     running = await garage.start("ANA1", starts_wh[0])
     await garage.sample(running, starts_wh[0] + 3_000)

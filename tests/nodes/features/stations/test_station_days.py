@@ -136,6 +136,7 @@ SILENT_SEEDS = {74, 250}
 
 
 @pytest.mark.parametrize("seed", sorted({*range(int(os.environ.get("DAY_SEEDS", "12"))), 217, 290} - SILENT_SEEDS))
+@pytest.mark.nightly_but_one_in(3)
 def test_a_drawn_day_has_only_bills_that_are_right_or_named(tmp_path, seed):
     results, _ = played(tmp_path, drawn_day(seed))
     assert LIMIT not in [outcome for _, _, outcome in results], (drawn_day(seed), results)

@@ -27,6 +27,7 @@ def test_no_driver_pays_for_a_drawn_bad_day(tmp_path, seed):
 
 
 @pytest.mark.parametrize("seed", _SEEDS)
+@pytest.mark.nightly_but_one_in(3)
 def test_an_outage_moves_no_energy_into_the_peak(tmp_path, seed):
     rng = Random(seed)
     since = rng.randrange(5, 60)
@@ -37,6 +38,7 @@ def test_an_outage_moves_no_energy_into_the_peak(tmp_path, seed):
 
 
 @pytest.mark.parametrize("seed", _SEEDS)
+@pytest.mark.nightly_but_one_in(3)
 def test_an_outage_is_billed_if_the_clock_is_confirmed_and_named_if_it_changes_the_amount(tmp_path, seed):
     rng = Random(seed)
     since = rng.randrange(35, 60)

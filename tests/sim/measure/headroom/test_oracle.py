@@ -61,6 +61,7 @@ class Drawn:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.nightly_except("2")
 def test_the_nodes_take_the_promised_load_and_not_far_more(seed: int, tmp_path: Path) -> None:
     drawn = Drawn.of(seed)
     rate = 0.5 if drawn.bottleneck == "broker" else 3

@@ -282,6 +282,7 @@ def is_large(folder: Path) -> bool:
     return "small_network_nodes: 2" in (folder / "scenario.yaml").read_text()
 
 
+@pytest.mark.nightly_except("0", "3", "4")
 def test_a_change_is_sent_then_durable_then_applied(run):
     scenario, folder = run
     is_forged = has_fault(scenario, "gossip_forge")

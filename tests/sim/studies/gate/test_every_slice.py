@@ -62,6 +62,7 @@ def sound(seed):
 @pytest.mark.slow
 @pytest.mark.parametrize("way", ["refuse", "fail", "slow"])
 @pytest.mark.parametrize("target", TARGETS, ids=lambda target: ".".join(target.values()))
+@pytest.mark.nightly_but_one_in(4)
 def test_every_harm_is_worse_and_no_repair_is(target, way):
     harmed = side_of(history(2, target, way))
     assert compare_sides(sound(1), harmed, None).outcome == "WORSE"

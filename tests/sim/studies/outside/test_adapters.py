@@ -48,6 +48,7 @@ def companies(fault: str = "") -> list[Bays]:
     ],
 )
 @pytest.mark.parametrize(("fault", "failed"), [("", []), ("race", [Check.ONE_WINNER])])
+@pytest.mark.nightly_but_one_in(2)
 def test_each_kind_of_server_passes_unless_it_has_a_race(parts: str, places: dict, fault: str, failed: list) -> None:
     said = run(parts, Bays(dict(places), new_places=2, fault=fault))
     assert (said.code, with_verdict("FAIL")) == (len(failed), failed), said

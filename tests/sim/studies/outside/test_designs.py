@@ -56,6 +56,7 @@ def verdicts(report):
 
 @pytest.mark.parametrize("churn_s", [0, pytest.param(0.2, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("design", [case(design) for design in DESIGNS], ids=str)
+@pytest.mark.nightly_but_one_in(3)
 async def test_a_correct_server_passes_and_keeps_no_booking(run, design, churn_s):
     halls = DesignedHalls(design)
     report = await run(halls, seed=SEED, churn_s=churn_s)
@@ -132,6 +133,7 @@ async def test_a_server_without_one_of_its_locks_fails(run, design, step):
 
 
 @pytest.mark.parametrize(("design", "step", "status"), BROKEN_STEPS, ids=str)
+@pytest.mark.nightly_but_one_in(4)
 async def test_a_server_with_a_broken_step_does_not_pass(run, design, step, status):
     halls = DesignedHalls(design, (step, status))
     if step == "cancel":

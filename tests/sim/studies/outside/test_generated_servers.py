@@ -116,6 +116,7 @@ def planted_bugs():
 
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize(("shape", "bug", "check"), list(planted_bugs()), ids=str)
+@pytest.mark.nightly_but_one_in(4)
 async def test_a_planted_bug_fails(run, shape, bug, check, seed):
     report = await run(Halls(shape, bug), seed)
     assert with_verdict(report, "FAIL") == [check], report.sentence

@@ -50,6 +50,7 @@ def numbers_join(first, second):
     ],
 )
 @pytest.mark.parametrize(("fault", "verdict"), [("", "PASS"), ("keeps-stops", "FAIL")])
+@pytest.mark.nightly_but_one_in(3)
 def test_trips_are_tested_on_each_kind_of_server(parts, options, fault, verdict):
     points = 4 if "cancel" in parts or "create" in parts or fault else 200
     said = run(parts, bays(fault=fault, **options), f"race.points={points}", "race.crowd=2", "race.sync_s=0.2")
