@@ -27,6 +27,7 @@ from nodes.requests.principal import Caller, Role
 from nodes.requests.request import Request
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import (
+    ABANDONED,
     KEY_REUSED,
     MISDIRECTED,
     NO_AGREEMENT,
@@ -34,6 +35,7 @@ from nodes.responses.problems import (
     error_response,
     is_final,
     is_problem,
+    problem,
 )
 from nodes.responses.response import Response
 
@@ -206,7 +208,12 @@ class Vouching:
 
         # 2. A request that books nothing needs no authorization, and creates no contract.
         if not isinstance(action, Booking):
-            if (contract := self._contracts.of(driver_id).get(owner)) is None:
+            contract = self._contracts.of(driver_id).get(owner)
+            if contract is None and request.is_given_up:
+                return problem(
+                    ABANDONED, "the driver has no contract here under which the request could have an effect"
+                )
+            if contract is None:
                 # All drivers who have never booked there share one id. It gets the partner's price, and finds nothing.
                 shared = contract_id(bytes(12), self._node_id)
                 contract = Contract(id=shared, partner=owner, driver_id=driver_id, secret="", created_ms=0)
@@ -301,6 +308,8 @@ def _may_know_better(request: Request, response: Response) -> bool:
     lacks_owner = is_problem(response, UNKNOWN_NODE) and response.json().get("node") == owner_of(request.point_id)
     if response.status >= 500 or lacks_owner:
         return not isinstance(request.action, Booking)
+    if request.is_given_up and is_problem(response, ABANDONED):  # each contract has keys of its own
+        return not isinstance(request.action, Booking)
     return response.status == 404 or response.json().get("items") == []
 
 
@@ -313,7 +322,7 @@ def _most_cautious(responses: Sequence[Response]) -> Response:
         is_unasked = is_problem(response, UNKNOWN_NODE) and responses[0].status == 404
         if response.status >= 500 or is_unasked:
             return response  # that node may have the booking
-    return responses[0]
+    return next((response for response in responses if is_problem(response, ABANDONED)), responses[0])
 
 
 def _path_and_query(call: CallApi) -> tuple[str, dict[str, str]]:

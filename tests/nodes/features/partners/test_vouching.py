@@ -16,7 +16,7 @@ from nodes.features.partners.messages import FindCard, VouchCard
 from nodes.requests.actions import CallApi, PlanTrip, ReadPoint, ReadReservation, ReadTrip, StopWish
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import Request
-from nodes.responses.problems import MISDIRECTED, NO_AGREEMENT, is_problem, problem
+from nodes.responses.problems import ABANDONED, MISDIRECTED, NO_AGREEMENT, is_problem, problem
 from tests.nodes.features.partners.examples import (
     BOOKED,
     CONTRACT,
@@ -145,6 +145,19 @@ async def test_the_companys_next_node_is_tried_only_if_it_may_know_better(rig, a
     rig.replies[type(action).__name__] = lambda _, node_id: of_sibling if node_id == SIBLING else CONFIRMED
     await forward(rig, action, ANA_OF_BOTH, is_relayed=is_relayed)
     assert [node_id for _, node_id in rig.sent] == asked
+
+
+@pytest.mark.parametrize(
+    ("of_sibling", "has_contract", "status"),
+    [(problem(ABANDONED, "none"), True, 200), (DOWN, False, DOWN.status), (MISSING, False, ABANDONED.status)],
+)
+async def test_a_request_is_abandoned_only_under_all_contracts_of_the_company(rig, of_sibling, has_contract, status):
+    rig.replies["Reserve"] = CONFIRMED
+    rig.replies["Cancel"] = lambda _, node_id: of_sibling if node_id == SIBLING else response_of({"id": BOOKED.id})
+    if has_contract:
+        await forward(rig, RESERVE)
+    request = Request(POINT, Cancel(BOOKED.id, "ana"), "k", caller=ANA_OF_BOTH, is_given_up=True)
+    assert (await rig.partners.vouching.forward(request, OWNER, "ana", is_relayed=False)).status == status
 
 
 async def test_a_booking_is_vouched_for_on_disk_before_the_partner_hears_of_it(rig):
