@@ -152,12 +152,10 @@ async def test_the_companys_next_node_is_tried_only_if_it_may_know_better(rig, a
     [(problem(ABANDONED, "none"), True, 200), (DOWN, False, DOWN.status), (MISSING, False, ABANDONED.status)],
 )
 async def test_a_request_is_abandoned_only_under_all_contracts_of_the_company(rig, of_sibling, has_contract, status):
-    rig.replies["Reserve"] = CONFIRMED
     rig.replies["Cancel"] = lambda _, node_id: of_sibling if node_id == SIBLING else response_of({"id": BOOKED.id})
-    if has_contract:
-        await forward(rig, RESERVE)
-    request = Request(POINT, Cancel(BOOKED.id, "ana"), "k", caller=ANA_OF_BOTH, is_given_up=True)
-    assert (await rig.partners.vouching.forward(request, OWNER, "ana", is_relayed=False)).status == status
+    name = "ana" if has_contract else "bia"
+    request = Request(POINT, Cancel(BOOKED.id, name), "k", caller=caller(SIBLING, HOME, name=name), is_given_up=True)
+    assert (await rig.partners.vouching.forward(request, OWNER, name, is_relayed=False)).status == status
 
 
 async def test_a_booking_is_vouched_for_on_disk_before_the_partner_hears_of_it(rig):
