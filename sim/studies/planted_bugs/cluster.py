@@ -268,21 +268,17 @@ def forged_version_stays(
 
 
 @planted_bug("nodes.store.database:Database._raise_epoch", "P7", budget_seeds=20, scenario=("crash",))
-def epoch_not_raised(
-    original: Callable[..., tuple[int, int]], database: Database, connection: Connection
-) -> tuple[int, int]:
+def epoch_not_raised(original: Callable[..., None], database: Database, connection: Connection) -> None:
     """A restart does not begin a new epoch, so versions from before and after the restart cannot be told apart.
 
     Reported as ``epoch-reused``.
     """
-    from sqlalchemy import update
+    from sqlmodel import select
 
     from nodes.store.models import NodeRow
 
-    epoch, ver = original(database, connection)
-    epoch = max(1, epoch - 1)
-    connection.execute(update(NodeRow).values(epoch=epoch))
-    return epoch, ver
+    if not connection.scalar(select(NodeRow.epoch)):
+        original(database, connection)
 
 
 @planted_bug("nodes.cluster.membership.members:Members.hear", "P7", budget_seeds=60, scenario=("pause", "partition"))

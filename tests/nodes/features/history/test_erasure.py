@@ -54,7 +54,7 @@ driver_notice: id subject nodes text
 erasure: id card_digests
 idempotency_key: location
 journal: node point_id type
-node: id
+node: id open_at
 ocpi_location: id members evses
 ocpi_party: id state origins digests secret version endpoints roles hub_clients set_aside tariff_ids former_hub_clients
 ocpi_pass: id partner owner uid token_type contract_id auth_method reference id_tag station_id group_id evse_uids connector
