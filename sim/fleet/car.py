@@ -200,7 +200,9 @@ class Car:
             raise ValueError(f"expected a figure's name of {OWN_NAME_WORDS}; found {name!r:.80}")
         is_number = isinstance(value, Real)
         if not (is_number and abs(value) <= _VALUE_MAX):
-            raise ValueError(f"{name}: expected a finite number of at most {_VALUE_MAX:g} in size, found {value!r:.80}")
+            raise ValueError(
+                f"{name}: expected a finite number of at most {_VALUE_MAX:,.0f} in size, found {value!r:.80}"
+            )
         if name not in client.own_figures and len(client.own_figures) >= OWN_NAMES_MAX:
             raise ValueError(
                 f"{name}: a run may have {OWN_NAMES_MAX} own figures; keep ids and times out of their names"

@@ -32,7 +32,7 @@ def test_the_members_that_are_documented_are_there(reported: Reported) -> None:
         "service_by_hour", "drivers", "outages", "stations", "power", "economics", "companies", "lines", "notes",
         "diagrams", "balance_problems", "checks", "races", "control", "latency_over_time", "crowds", "findings", "throughput",
         "kind", "requests", "usage", "gossip", "active_drivers", "actors", "headroom", "bystanders", "never_decided",
-        "own_figures",
+        "undecided_visits", "own_figures",
     ]  # fmt: skip
     assert {"name", "seed", "mode", "scenario_hash", "trace_hash", "started", "command"} <= report["run"].keys()
     assert report["run"]["trace_hash"] is None
