@@ -89,8 +89,9 @@ def test_a_very_different_price_needs_a_confirmation(network: WebNetwork, user: 
     page.get_by_role("button", name="Set R$0.00").click()
     page.wait_for_selector(".toast >> text=Porto um has been changed")
     assert price_of(network, "server1.porto") == 0
-    type_into(field, "1.89")  # nothing is far from nothing
-    wait_until(page, "document.querySelectorAll('.toast').length === 2")
+    with page.expect_response(lambda response: response.request.method == "PATCH") as saved:
+        type_into(field, "1.89")  # nothing is far from nothing
+    assert saved.value.status == 200
     assert price_of(network, "server1.porto") == 189
 
 

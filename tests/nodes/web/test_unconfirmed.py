@@ -80,7 +80,7 @@ def test_a_notice_outlasts_a_reload_and_tells_the_outcome_until_it_is_closed(
     press(page, "Stop trying")
     page.reload()
     notice(page, MAYBE)
-    page.unroute("**/v1/reservations")
+    page.unroute_all(behavior="ignoreErrors")
     notice(page, "Reserved: Farol um.")
     page.reload()
     row = notice(page, "Reserved: Farol um.")
@@ -100,7 +100,7 @@ def test_trying_again_after_30_seconds_reuses_the_key(network: WebNetwork, user:
     page.locator(".progress").get_by_text("Trying again").wait_for()
     page.clock.fast_forward(30_000)
     page.get_by_role("button", name="Try again").wait_for()
-    page.unroute("**/v1/reservations")
+    page.unroute_all(behavior="ignoreErrors")
     page.route("**/v1/reservations", lambda route: route.abort() if is_settling(route.request) else route.continue_())
     press(page, "Try again")
     page.wait_for_selector(".note.good")
@@ -204,7 +204,7 @@ def test_the_outcome_shows_a_booking_that_has_ended_meanwhile_as_ended(
         done(f"{url}/{made['id']}/stop", "POST", {"driver_id": driver})
     else:
         done(f"{url}/{made['id']}", "DELETE")
-    page.unroute(changes)
+    page.unroute_all(behavior="ignoreErrors")  # the page may be settling its request at this moment
     notice(page, text)
     page.locator("form").get_by_text(text).wait_for()
     assert page.locator(".stop").count() == 0, "a trip that was reserved leaves the planner"

@@ -106,6 +106,7 @@ def test_a_contact_that_was_not_read_is_changed_only_once_it_has_been_shown(
     page.get_by_text("because server3 has refused the request").wait_for()
     page.keyboard.press("Escape")
     page.get_by_text("Staff number: 17").wait_for()
+    page.get_by_text("rui@example.org").wait_for()  # the other nodes' copies have been read again
     page.get_by_role("button", name="Change contact").click()
     page.get_by_role("button", name="Save", exact=True).click()
     page.get_by_text("Saved.", exact=True).wait_for()

@@ -124,8 +124,11 @@ function useMeter(session, reservation) {
     return flaw ?? requestOf(kind, { energy_wh: value });
   }
 
+  /** The reservation until it has been read: its version is that of the start, whose number ends the session's id. */
+  const asStarted = { id: session.reservation_id, status: "ACTIVE", version: Number(session.id.split("-").at(-1)) };
+
   /** Each reading changes a session, so a stop names the version of the session's reservation. */
-  function stopRequest(seen = reservation ?? { id: session.reservation_id, status: "ACTIVE" }) {
+  function stopRequest(seen = reservation ?? asStarted) {
     const request = typed.trim() === "" ? requestOf("stop") : withReading("stop");
     return typeof request === "string"
       ? request
