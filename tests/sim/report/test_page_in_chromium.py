@@ -58,7 +58,7 @@ def test_a_figure_says_its_values_when_pointed_at(reported: Reported) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("window", "height_max"), [(Window(1280), 4250), (Window(390), 7000)], ids=["desk", "phone"])
+@pytest.mark.parametrize(("window", "height_max"), [(Window(1280), 4000), (Window(390), 6500)], ids=["desk", "phone"])
 def test_a_page_is_short_and_its_sections_open_by_keyboard(reported: Reported, window: Window, height_max: int) -> None:
     with opened(reported("ordinary")[1] / "report.html", window) as page:
         page.locator("summary", has_text="node and route").press("Enter")  # only an outlier opens this table
