@@ -75,8 +75,8 @@ class Seed:
     async def create(self, http: Http, name: str) -> None:
         """Create a point with a ``POST``, and note the point's owner and the server ids that the response suggests."""
         fields: dict[str, Any] = {self._create_place[http.target]: {"nome": name, **_POINT}}
+        self._owners[name] = http.target  # a request that gets no decision may have created the point, too
         response = await http.post(self._paths[http.target], **fields)
-        self._owners[name] = http.target
         # Recarga's ids of points begin with that of the node.
         found = re.findall(r'"(?:server|servidor)(?:_id)?": ?(?:(\d+)|"([^"]+)")|"id": ?"([^".]+)\.', response.text)
         self._stated_ids[http.target] = [int(number) if number else word or node for number, word, node in found[:3]]

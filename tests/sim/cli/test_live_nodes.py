@@ -150,8 +150,9 @@ def test_a_race_runs_at_a_node_with_keys_only_if_the_node_says_that_it_is_unused
     assert recarga("keys", "new", tmp_path / "keys.json").code == 0
     (tmp_path / "race.yaml").write_text("name: race\ntime: {duration_s: 5}\nrace: {crowd: 4, budget_s: 1}\n")
     options = "--id", "server1", "--auth-keys", "keys.json", "--seed-contract", contract
-    with serving(tmp_path, "node", *options, until="is ready") as url:
-        for attempt in ("first", "second"):
+    for attempt in ("first", "second"):
+        # A race uses up the node's rate limit for requests without a token, so each attempt starts the node anew.
+        with serving(tmp_path, "node", *options, until="is ready") as url:
             said = recarga("run", tmp_path / "race.yaml", "--target", url, "--out", tmp_path / attempt)
-            assert ("--live-nodes" in said.err) == (contract == "token"), said.err
-            assert ("at most one driver wins a point" in said.out) == (contract == "local")
+        assert ("--live-nodes" in said.err) == (contract == "token"), said.err
+        assert ("at most one driver wins a point" in said.out) == (contract == "local"), said

@@ -31,6 +31,8 @@ class SeedServer:
     hangs_after: int | None = None
     """Reservations after which it answers none."""
     refuses_after: int | None = None
+    is_busy_after_grant: bool = False
+    """Whether the server answers every request after its first grant with 429."""
     conflict: tuple[int, object] = (409, {"detail": "Posto ocupado"})
     grant: object = "Reserva realizada"
     reads_query: bool = False
@@ -48,7 +50,12 @@ class SeedServer:
     def routes(self):
         return [web.post("/", self.create), web.get("/", self.list_points), web.post("/reservar", self.reserve)]
 
+    def check_rate(self):
+        if self.is_busy_after_grant and not all(self.free.values()):
+            raise web.HTTPTooManyRequests
+
     async def fields(self, request):
+        self.check_rate()
         given = dict(request.query) if self.reads_query else await request.json() if request.can_read_body else {}
         if not given:
             raise web.HTTPUnprocessableEntity(text='{"detail": "field required"}')
@@ -64,6 +71,7 @@ class SeedServer:
         return web.json_response({"mensagem": "criado"})
 
     async def list_points(self, _):
+        self.check_rate()
         kind = int if self.wraps_list else bool
         points = [{"nome": name, "disponivel": kind(free or self.lists_all_free)} for name, free in self.free.items()]
         return web.json_response({"postos": points} if self.wraps_list else points)

@@ -89,6 +89,12 @@ def test_a_server_that_never_answers_a_booking_proves_nothing() -> None:
     assert (said.code, said.events[-1]["verdict"]) == (3, "INVALID")
 
 
+def test_a_rate_limit_that_sets_in_during_the_trial_proves_nothing() -> None:
+    said = race(SeedServer(is_busy_after_grant=True))
+    assert said.code == 3, said
+    assert "the trial got no decision from POST" in " ".join(said.out.split())
+
+
 @pytest.mark.parametrize("status", [429, 502, 503, 504])
 def test_a_busy_answer_is_no_violation(status: int) -> None:
     assert race(SeedServer(conflict=(status, {}))).code == 3
