@@ -116,12 +116,12 @@ class Measured:
         return _SCALARS[figure.name](self)
 
     def _of_own(self, name: str, figure: Figure) -> float | None:
-        """Return a statistic of an own figure; None if the name is unknown, or the window lies after the run."""
+        """Return a statistic of an own figure, or None if the window lies after the run. An unknown name has no values."""
         samples = self.recording.own_figures.get(name)
         from_s, until_s = self._span_s(figure)
-        if samples is None or from_s >= until_s or from_s > self.recording.duration_s:
+        if from_s >= until_s or from_s > self.recording.duration_s:
             return None
-        ordered = samples.ordered(from_s, until_s)
+        ordered = [] if samples is None else samples.ordered(from_s, until_s)
         assert figure.function is not None
         return fsum(ordered) / (until_s - from_s) if figure.function == RATE else statistic(figure.function, ordered)
 

@@ -100,6 +100,11 @@ class LimitVerdict(Conclusion):
         return self.strict and self.result in (LimitResult.FAIL, LimitResult.NO_DATA)
 
     @property
+    def lacks_own_figure(self) -> bool:
+        """Whether the limit needs an own figure that was never recorded. An upper bound on an idle counter needs none."""
+        return self.result == LimitResult.NOT_TESTED and self.verdict == NO_DATA
+
+    @property
     def saw_nothing(self) -> bool:
         """Whether the limit was not reached, or was not tested for lack of requests or of a figure."""
         return self.result in UNJUDGED and self.margin is None
@@ -139,9 +144,13 @@ def judge_limit(
         return judged.with_result(LimitResult.INVALID, judged.note)
 
     is_testable = comparison.mismatch is None and judged.result != LimitResult.NOT_REACHED
-    if is_testable and (note := unrecorded_words(figures, measured.recording) or _lacks_bystanders(figures, measured)):
-        return replace(judged, figure=None, margin=None).with_result(LimitResult.NOT_TESTED, note)
     holds = judged.result == LimitResult.PASS
+    if is_testable and (note := unrecorded_words(figures, measured.recording)):
+        untested = replace(judged, figure=None, margin=None).with_result(LimitResult.NOT_TESTED, note)
+        is_idle_counter = holds and not _looks_misspelt(figures, measured.recording)
+        return untested if is_idle_counter else replace(untested, verdict=NO_DATA)
+    if is_testable and (note := _lacks_bystanders(figures, measured)):
+        return replace(judged, figure=None, margin=None).with_result(LimitResult.NOT_TESTED, note)
     are_counts = all(figure.name in COUNTS for figure in figures)
     is_open = holds or measured.is_live  # after the run, a demand for missing requests has failed
     if is_open and are_counts and not judged.figure and not any(map(measured.has_requests, figures)):
@@ -166,6 +175,12 @@ def unrecorded_words(figures: Sequence[Figure], recording: Recording) -> str:
             others = f"; the recorded names are {listed(recorded)}" if recorded else ""
             return f"no behaviour recorded {OWN}{figure.own_name}{suggestion(figure.own_name, recorded) or others}"
     return ""
+
+
+def _looks_misspelt(figures: Sequence[Figure], recording: Recording) -> bool:
+    """Whether a figure has a name that was never recorded, but is similar to a recorded name."""
+    recorded = recording.own_figures
+    return any(suggestion(figure.own_name, recorded) for figure in figures if figure.own_name not in recorded)
 
 
 def _lacks_bystanders(figures: Sequence[Figure], measured: Measured) -> str:

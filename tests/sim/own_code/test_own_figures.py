@@ -53,6 +53,25 @@ def test_limits_judge_own_figures_and_the_page_charts_them(mode: str) -> None:
     assert [path.stem[3:] for path in sorted(Path("run/charts").glob("*own*"))] == ["own-tries", "own-visits"]
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("limit", "mode", "verdict"),
+    [
+        ("count(own.trys) == 0", "virtual", "INVALID"),
+        ("p95(own.unheard_of) < 3", "model", "INVALID"),
+        ("sum(own.unheard_of) > 3", "model", "INVALID"),
+        ("sum(own.refusals) < 10", "model", "PASS"),
+        ({"limit": "p95(own.trys) < 3", "strict": False}, "model", "PASS"),
+    ],
+)
+def test_a_run_passes_without_a_figure_only_if_the_figure_may_be_an_idle_counter(limit, mode, verdict) -> None:
+    write(RECORDING, limit)
+    said = recarga("run", "mine.yaml", "--mode", mode, "--out", "run")
+    assert results() == [("not tested", None)]
+    assert json.loads(Path("run/report.json").read_text())["verdict"] == verdict
+    assert (said.code == 0) == (verdict == "PASS")
+
+
 @pytest.mark.system
 def test_the_values_of_all_workers_count(tmp_path: Path) -> None:
     write(RECORDING, "count(own.tries) == 8")
