@@ -44,6 +44,12 @@ ByQuery = Annotated[
         "driver is notified by mail",
     ),
 ]
+MovedQuery = Annotated[
+    bool,
+    Query(
+        description="whether the operator has already made the booking that replaces this one. The reason is then `moved`"
+    ),
+]
 PreferQuery = Annotated[
     str | None, Query(pattern=POINT_ID_PATTERN, description="with `site_id`: the point to try first")
 ]

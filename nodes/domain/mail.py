@@ -9,7 +9,7 @@ from nodes.domain.billing.usage import SHORTEST_IDLE_MS, full_since_ms
 from nodes.domain.fields import IN_MEMORY, Layout, Millis
 from nodes.domain.ids import point_of
 from nodes.domain.point import Point
-from nodes.domain.reservation import MADE_BY_OPERATOR, Reservation, ReservationStatus
+from nodes.domain.reservation import MADE_BY_OPERATOR, MOVED, Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
 from nodes.domain.waiting.site_limits import OVER_LIMIT
@@ -73,7 +73,12 @@ QUIET_REASONS = (
 The first reasons are the driver's own doing. A trip's response tells of its stops, and a relocation's mail is about the new
 booking.
 """
-_KINDS_BY_REASON = {"operator": MailKind.CANCELLED, "driver-blocked": MailKind.CANCELLED, "fault": MailKind.INTERRUPTED}
+_KINDS_BY_REASON = {
+    "operator": MailKind.CANCELLED,
+    MOVED: MailKind.CANCELLED,
+    "driver-blocked": MailKind.CANCELLED,
+    "fault": MailKind.INTERRUPTED,
+}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -117,9 +122,11 @@ class Mail(NamedTuple):
 
     @property
     def topic(self) -> str:
-        """The mail's topic: its kind, or a special case of ``lost`` or ``booked``."""
+        """The mail's topic: its kind, or a special case of ``lost``, ``cancelled`` or ``booked``."""
         if self.booking.reason == OVER_LIMIT:
             return OVER_LIMIT
+        if self.booking.reason == MOVED:
+            return "moved-by-operator"
         if self.kind is MailKind.BOOKED and isinstance(self.booking, Reservation) and self.booking.entry_id is None:
             return "booked-by-operator"
         is_waiting = isinstance(self.booking, WaitingEntry) and self.booking.status is EntryStatus.WAITING

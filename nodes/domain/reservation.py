@@ -19,6 +19,8 @@ from nodes.domain.fields import (
 
 MADE_BY_OPERATOR = 0
 """Value of ``Reservation.operator_seq`` that no change has, because a point's versions begin at 1."""
+MOVED = "moved"
+"""The reason of a reservation or a waiting entry that an operator has cancelled after booking its replacement."""
 
 
 class ReservationStatus(StrEnum):
@@ -62,7 +64,7 @@ class Reservation:
     reason: str | None = None
     """Why the reservation ended: ``driver``, ``no-show``, ``window-over``, ``fault``, ``point-unavailable``,
     ``trip-aborted``, ``stop-replaced``, ``point-retired``, ``declined``, ``not-taken``, ``charged-nearby``,
-    ``operator``, ``relocated``, ``over-limit``, ``coordinator-removed``.
+    ``operator``, ``moved``, ``relocated``, ``over-limit``, ``coordinator-removed``.
     """
     created_ms: Millis
     epoch: Counter

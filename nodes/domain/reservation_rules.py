@@ -27,7 +27,7 @@ from nodes.domain.refusals import (
     WindowTooLong,
     WindowTooShort,
 )
-from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.domain.reservation import MOVED, Reservation, ReservationStatus
 from nodes.domain.tariffs.rules import offer
 from nodes.domain.waiting.entry import WaitingEntry
 
@@ -149,7 +149,7 @@ def cancel(point: Point, command: Cancel, now_ms: int) -> Sequence[Event] | Refu
     elif now_ms > until_ms and not command.ignores_deadline:
         return TooLateToCancel(until_ms)
     elif command.by_operator:
-        reason = "operator"
+        reason = MOVED if command.is_moved else "operator"
     else:
         reason = "driver" if reservation.entry_id is None else "declined"
     released_ms = min(now_ms, reservation.start_ms) if point.is_held(reservation) else now_ms  # a later time has a fee

@@ -313,6 +313,8 @@ class LeaveLine:
     entry_id: str
     driver_id: str | None = None
     by_operator: bool = False
+    is_moved: bool = False
+    """Whether the operator has booked a replacement."""
 
 
 PublicQuery = ReadPoint | ReadCalendar | FindPoints

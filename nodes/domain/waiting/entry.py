@@ -47,7 +47,7 @@ class WaitingEntry:
     wait_until_ms: Millis
     status: EntryStatus = EntryStatus.WAITING
     reason: str | None = None
-    """Why the entry was cancelled: ``driver``, ``operator``, ``driver-blocked``, ``booked-otherwise``,
+    """Why the entry was cancelled: ``driver``, ``operator``, ``moved``, ``driver-blocked``, ``booked-otherwise``,
     ``site-deleted``, ``point-retired``.
     """
     reservation_id: str | None = None

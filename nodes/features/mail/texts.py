@@ -24,6 +24,7 @@ _SUBJECTS = {
     "idle-fee": ("An idle fee begins soon at {}", "A taxa de ociosidade começa em breve em {}"),
     "cancelled": ("The operator has cancelled your booking at {}", "O operador cancelou seu agendamento em {}"),
     "moved": ("Your reservation has moved to {}", "Sua reserva mudou para {}"),
+    "moved-by-operator": ("The operator has moved your booking at {}", "O operador transferiu seu agendamento em {}"),
     "lost": ("You have lost your booking at {}", "Você perdeu seu agendamento em {}"),
     "first-in-line": ("Your point at {} is not available", "Seu ponto em {} não está disponível"),
     "point-down": ("{} is out of service", "{} está fora de serviço"),
@@ -48,6 +49,10 @@ _OPENINGS = {
     "moved": (
         "You have another point in place of the one that you had reserved. Please check the time too, which may have changed.",
         "Você recebeu outro ponto no lugar do que tinha reservado. Confira também o horário, que pode ter mudado.",
+    ),
+    "moved-by-operator": (
+        "You have another point or time in place of the following, at no fee. The link below shows your new booking.",
+        "Você recebeu outro ponto ou horário no lugar do que está abaixo, sem taxa. O link abaixo mostra seu novo agendamento.",
     ),
     "lost": (
         "The following is cancelled, because the point was not available. That costs you nothing.",

@@ -13,7 +13,7 @@ from nodes.domain.commands import ReserveAny
 from nodes.domain.events import ReservationReleased
 from nodes.domain.json_object import Json
 from nodes.domain.point import Point
-from nodes.domain.reservation import Reservation
+from nodes.domain.reservation import MOVED, Reservation
 from nodes.domain.reservation_rules import entries_there
 from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
 from nodes.features.site_power.registry import SiteRegistry
@@ -77,7 +77,7 @@ class Entries:
     def add(self, wish: ReserveAny, wait_until_ms: int) -> WaitingEntry:
         """Put a request at the end of the line, and end the entry that the request replaces."""
         if wish.instead_of is not None:
-            self._cancel([self.line.entries[wish.instead_of]], "operator" if wish.by_operator else "driver")
+            self._cancel([self.line.entries[wish.instead_of]], MOVED if wish.by_operator else "driver")
         asked: Json = asdict(wish) | {"wait_until_ms": wait_until_ms}
         del asked["wait"], asked["by_operator"], asked["preferred_point_id"], asked["instead_of"]
         return self._add(asked)
@@ -163,7 +163,8 @@ class Entries:
                 await self._node_actor.flushed()
                 return record_changed(entry.id)
             if isinstance(action, LeaveLine) and entry.status is EntryStatus.WAITING:
-                entry = self._end(entry, EntryStatus.CANCELED, "operator" if action.by_operator else "driver")
+                operators_reason = MOVED if action.is_moved else "operator"
+                entry = self._end(entry, EntryStatus.CANCELED, operators_reason if action.by_operator else "driver")
             response = Response(200, json_bytes(self.shown(entry)))
             await self._node_actor.flushed()
             return response

@@ -13,7 +13,7 @@ from nodes.actors.admission import Source
 from nodes.api.documentation import command_docs, listed, query_docs
 from nodes.api.middleware.caller import caller_of, driver_of, driver_who
 from nodes.api.operations import DRIVERS, OPERATORS, Operations
-from nodes.api.parameters import AuthorQuery, ByQuery, IfVersion, PreferQuery, WhoseQuery, invalid
+from nodes.api.parameters import AuthorQuery, ByQuery, IfVersion, MovedQuery, PreferQuery, WhoseQuery, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import NodeId
 from nodes.api.schemas.responses import EntryAnswer
@@ -142,13 +142,14 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
         http: HttpRequest,
         driver_id: WhoseQuery = None,
         _by: ByQuery = None,
+        moved: MovedQuery = False,
         if_version: IfVersion = None,
     ) -> HttpResponse:
         """Withdraws a waiting entry. Repeating the request changes nothing.
 
         If the entry has been booked, cancel the reservation instead.
         """
-        action = LeaveLine(entry_id, driver_of(http, driver_id))
+        action = LeaveLine(entry_id, driver_of(http, driver_id), is_moved=moved)
         return await handler.send(http, entry_id, action, if_version=if_version)
 
     return api.router

@@ -84,6 +84,22 @@ def test_only_a_cancellation_by_an_operator_is_mailed(tmp_path, mailer, by_opera
     in_garage(tmp_path, story)
 
 
+@pytest.mark.parametrize("is_entry", [True, False])
+def test_a_cancellation_that_ends_a_move_is_mailed_as_a_move(tmp_path, mailer, is_entry):
+    async def story(garage):
+        if is_entry:
+            entry = await ana_waits(garage)
+            await garage.ask(entry["id"], LeaveLine(entry["id"], by_operator=True, is_moved=True))
+        else:
+            await garage.ask(FIRST, Cancel((await any_point(garage))["id"], by_operator=True, is_moved=True))
+        await asyncio.sleep(10)
+        (letter,) = mailer.letters
+        assert letter.subject.startswith("The operator has moved your booking at ")
+        assert "cancelled" not in letter.text
+
+    in_garage(tmp_path, story)
+
+
 def test_a_series_is_one_mail_and_counts_once_against_the_hourly_limit(tmp_path, mailer):
     async def story(garage):
         give_address(garage, language="pt")

@@ -146,3 +146,13 @@ async def test_an_operator_relocates_and_cancels_through_another_node(net):
     assert (moved["point_id"], moved["replaces"]) == ("server2.spare", held["id"])
     await ok(ana.send("DELETE", f"/v1/reservations/{moved['id']}?by=operator"), 403)
     assert (await ok(operator.send("DELETE", f"/v1/reservations/{moved['id']}")))["reason"] == "operator"
+
+
+async def test_only_an_operator_can_mark_a_cancellation_as_a_move(net):
+    ana, bia = (of_network(net, name) for name in ("ana", "bia"))
+    held = await ok(post(ana, WISH), 201)
+    entry = await ok(post(bia, WISH | {"wait": True}), 202)
+    for path in (f"/v1/waiting/{entry['id']}", f"/v1/reservations/{held['id']}"):
+        assert (await ok(net.operator().send("DELETE", f"{path}?by=operator&moved=true")))["reason"] == "moved"
+    held = await ok(post(ana, WISH), 201)
+    assert (await ok(ana.send("DELETE", f"/v1/reservations/{held['id']}?moved=true")))["reason"] == "driver"

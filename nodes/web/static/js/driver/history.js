@@ -1,7 +1,7 @@
 // The driver's history: bookings that are over with their bills, and bills for which there is no booking.
 
 import { h } from "preact";
-import { isOver } from "../core/booking_end.js";
+import { hasMoved, isOver } from "../core/booking_end.js";
 import { capital, energy, joinFacts, money, windowText } from "../core/format.js";
 import { t, tOrNull } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
@@ -11,7 +11,6 @@ import { beginning, placeName, wantedTime } from "../core/waiting.js";
 import { bookings } from "./bookings.js";
 
 const HISTORY_MOST = 40;
-const MOVE_MS = 120_000; // at most between the two requests of a move, by two nodes' clocks
 const CANCELLED_FIRST = 2; // the further days of a cancelled series come last, or they would bury the receipts
 
 /** Return the props of the history's rows, newest first. */
@@ -76,22 +75,6 @@ function chargeOutcome(session, bill) {
   const result = money(session.cost_minor, session.currency);
   if (session.status === "INVALID") return { result, note: t("charge.invalid") };
   return { href: `#/receipt/${session.id}`, result, note: energy(session.energy_wh) };
-}
-
-/**
- * Whether a cancelled reservation has moved to another point. Nodes record that only among their own points. To another
- * node, an operator books the same time, and then cancels.
- */
-function hasMoved(cancelled) {
-  const replacesIt = (other) =>
-    other.point_id !== cancelled.point_id &&
-    other.end_ms === cancelled.end_ms &&
-    other.created_ms > cancelled.created_ms &&
-    Math.abs(other.created_ms - cancelled.released_ms) < MOVE_MS &&
-    other.reason !== "operator";
-  return (
-    cancelled.reason === "relocated" || (cancelled.reason === "operator" && bookings("reservations").some(replacesIt))
-  );
 }
 
 function reservationOutcome(reservation, bill) {

@@ -75,7 +75,9 @@ export function replacing(old) {
     const pressedMs = Date.now();
     if (booked?.state !== "done") booked = await request.send({ ...bookingOf(wish), kind: "rebook" });
     if (booked.state !== "done") return null;
-    const { state, answer, problem } = await request.send({ ...cancellationOf(old, true), pressedMs });
+    const cancellation = cancellationOf(old, true);
+    const asMove = { ...cancellation, path: `${cancellation.path}&moved=true`, pressedMs };
+    const { state, answer, problem } = await request.send(asMove);
     const hadLeftLine = old.status === "WAITING" && answer?.reason === "driver"; // nodes confirm that cancellation again
     if (state === "done" && !hadLeftLine) return booked.answer;
     if (state === "refused" || hadLeftLine) {
