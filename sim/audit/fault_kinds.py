@@ -1,4 +1,4 @@
-"""What the audit knows about the kinds of fault. It doesn't rely on the traits that scenarios and reports use."""
+"""The audit's knowledge of the kinds of fault. The audit doesn't rely on the traits that scenarios and reports use."""
 
 GOSSIP_FAULTS = frozenset({"broker_crash", "broker_pause", "gossip_loss", "gossip_repeat"})
 """Faults that affect nothing but gossip."""

@@ -256,12 +256,13 @@ def fault_table(report: Report) -> Table:
     for entry in [entry for entry in report.crowds if entry.key in bystanders][:_ROWS_MAX]:
         events.append(entry.key)
         rows.append([crowd_name(entry), report.run.both_times(bystanders[entry.key].from_s), *[NOTHING] * 5])
-    subject = "Fault" if len(rows) == len(worst) else "Fault or crowd"
+    has_crowds = len(rows) > len(worst)
+    subject = "Fault or crowd" if has_crowds else "Fault"
     columns = [subject + of_all, "Start", "Duration", "Errors", "Never decided", "Time to recover", "Stalest view"]
     notes = {index: bystanders[event].words for index, event in enumerate(events) if event in bystanders}
     if not faults:
         return Table("Crowds", ["Crowd", "Start"], [row[:2] for row in rows], words=2, notes=notes)
-    return Table("Faults", columns, rows, notes=notes)
+    return Table("Faults and crowds" if has_crowds else "Faults", columns, rows, notes=notes)
 
 
 def never_decided_words(report: Report) -> str:

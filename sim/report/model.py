@@ -302,7 +302,7 @@ class Report(BaseModel):
     headroom: Headroom | None = None
     """How many times the load the nodes would take; None without nodes, and in files of older versions."""
     bystanders: list[Bystanders] = []
-    """What each fault and each entry of large crowds cost the other requests."""
+    """The cost of each fault and each entry of large crowds to the other requests."""
     never_decided: NeverDecided | None = None
     """The requests of all faults together that were never decided; None without faults, and in files of older versions."""
     undecided_visits: int | None = None

@@ -1,4 +1,4 @@
-"""What the laboratory knows about a kind of fault, besides the fault's keys. The audit has knowledge of its own."""
+"""The traits of a kind of fault: its words and effects, besides the fault's keys. The audit has knowledge of its own."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -23,13 +23,13 @@ class Traits:
     real_modes: tuple[Literal["local", "containers"], ...] = ()
     """Where the fault works besides virtual runs."""
     signal: Literal["kill", "pause"] | None = None
-    """What happens to the process of the node or the broker, if that is all that the fault does."""
+    """The signal to the process of the node or the broker, if the fault consists of that signal."""
     needs_standbys: bool = False
     """Whether the fault makes every node run with a standby."""
     occupies: Literal["process", "clock", "broker"] | None = None
     """Drawn faults that occupy the same part don't overlap: a process that is down cannot be paused."""
     slows: Literal["requests", "trips", "nothing"] = "requests"
-    """What the fault makes slower. A trip's coordinator waits for a node that is down, whereas other requests fail."""
+    """The requests that the fault makes slower. A trip's coordinator waits for a node that is down, whereas other requests fail."""
     disturbs_views: bool = True
     """Whether the fault may lose or reorder gossip, so that views need a repair."""
     ends_process: bool = False

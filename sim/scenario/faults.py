@@ -406,7 +406,7 @@ class Restore(NodeFault):
     old_s: Annotated[float, Field(gt=0, le=3_600, allow_inf_nan=False)] = 60
     """How long the node runs on the outdated database."""
     loses: LostPart = "changes"
-    """What the node loses: the ``changes`` since the backup, its ``database``, or its whole ``folder`` with the witness.
+    """The node's loss: the ``changes`` since the backup, its ``database``, or its whole ``folder`` with the witness.
     After the latter two, the node starts without a backup.
     """
 

@@ -72,7 +72,7 @@ _PARTNER_SHARE = 0.25
 """Maximum share of ``trips_max`` for the decided trips with a stop at the same partner."""
 _RESTARTED = "its coordinator restarted before it was decided"
 _OUTCOMES = {200: CancelOutcome.CANCELED, 412: CancelOutcome.CHANGED}
-"""What the status of an owner's response to a cancellation means. After any other status, the stop is kept."""
+"""A stop's outcome, by the status of its owner's response to the cancellation. After any other status, the stop is kept."""
 _RESPONSE_MS = 5_000
 """Time limit of one request to an owner. No driver waits for the request, and a retry costs as much as waiting."""
 

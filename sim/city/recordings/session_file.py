@@ -44,7 +44,7 @@ _WITH_THREE_DIGITS = re.compile(r"[1-9]\d{0,2}[.,]\d{3}")
 _REPEATED = "rows that repeat a session are left out"
 _OTHERS = "rows with totals, or without a time and a station, are left out"
 _LAST_PART = -1
-"""Of a date and a time in two columns, the time."""
+"""The index of the time's column, where a date and a time stand in two columns."""
 _CREDITED = "credit CDRs and those that they cancel are left out"
 _NOT_CHARGED = "CDRs of reservations without a session are left out"
 
@@ -186,9 +186,8 @@ class _RowReader:
         cells = self._cells
         arrival = cells.text(row, "arrival")
         if is_total(arrival) or (not arrival and any(map(is_total, row.cells))):
-            return bool(
-                cells.text(row, "departure", _LAST_PART)
-            )  # a station may be named "Total", but totals don't depart
+            # A station may be named "Total", but totals don't depart.
+            return bool(cells.text(row, "departure", _LAST_PART))
         has_times = any(
             re.search(r"\d", cells.text(row, meaning, _LAST_PART)) for meaning in ("arrival", "departure", "duration")
         )

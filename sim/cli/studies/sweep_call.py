@@ -172,10 +172,17 @@ def _tables(report: SweepReport) -> list[Table]:
     subjects = list(filter(None, subjects))
     settings = _setting_columns(report)
     if len(subjects) > 1 and len(report.cells) <= _SIDE_BY_SIDE_MAX:
-        return [_table([title, *cells] for title, cells in chain(settings, *subjects))]
-    return [
-        _table(zip(*([title, *cells] for title, cells in (*settings, *columns)), strict=True)) for columns in subjects
-    ]
+        return [_table(_as_lines(chain(settings, *subjects)))]
+    tables = []
+    for columns in subjects:
+        rows = zip(*_as_lines([*settings, *columns]), strict=True)
+        tables.append(_table(rows))
+    return tables
+
+
+def _as_lines(columns: Iterable[_Column]) -> list[list[str]]:
+    """Return each column as a list that begins with the column's title."""
+    return [[title, *cells] for title, cells in columns]
 
 
 def _figure_columns(table: text_table.Table) -> list[_Column]:

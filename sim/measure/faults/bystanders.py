@@ -1,4 +1,4 @@
-"""What an event cost the bystanders: the requests that were neither a crowd's, nor about a node that a fault broke.
+"""Measures the cost of an event to the bystanders: the requests that were neither a crowd's, nor about a node that a fault broke.
 
 An *event* is a fault, or an entry of large crowds. ``Fault.breaks`` says which nodes a fault breaks.
 """
@@ -38,7 +38,7 @@ class Experience:
     p50_ms: float | None
     """Median latency of the decided requests, from the time at which each request was due."""
     tail_ms: float | None
-    """The same latency at ``Bystanders.percentile``."""
+    """Latency of the decided requests at ``Bystanders.percentile``."""
 
 
 @dataclass(frozen=True, slots=True)

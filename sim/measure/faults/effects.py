@@ -213,7 +213,8 @@ class Fault(Conclusion):
         if groups := self.parameters.get("groups"):
             sides = {host: number for number, group in enumerate(groups) for host in group}
             return sides.get(node_id, 0) != sides.get(VEHICLES, 0)
-        return self.kind == "failover" or node_id in (self.node, *self._hosts)
+        keeps_all_down = self.traits.keeps_down and self.node is None
+        return keeps_all_down or node_id in (self.node, *self._hosts)
 
     @property
     def _hosts(self) -> list[str]:
