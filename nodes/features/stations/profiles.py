@@ -18,7 +18,8 @@ are sent only if they are 1 A or more, and a minute after the last change. A fai
 minute, 5 minutes and then every 15 minutes, the last two only while a car is at the site. Foreign profiles are cleared
 again at a point that keeps exceeding its limit.
 
-If a station refuses all forms, the node clears its own former profile before it sends a new profile.
+If a station refuses a ``TxProfile`` in the form that it last accepted, or a default in all forms, the node clears its own
+former profile before it sends a new profile.
 
 The node clears a foreign default beforehand only at a station that says it has room for one profile
 (``MaxChargingProfilesInstalled``; in 2.0.1 the ``maxLimit`` of ``Entries``). The node reads the foreign limit first,
@@ -159,14 +160,20 @@ class Profiles:
         own_id = None if tries % 3 == 1 else link.actor.transactions.id_in_samples(session)
         name = own_id or session.transaction_id
         has_former = len(slot.allotment.grants) > 1
-        if slot.traits.replaces_profiles or not has_former:
-            outcome = await self._set(link, slot, share, name)
-            if outcome is not Outcome.REFUSED or not has_former:
+        if not has_former:
+            return await self._set(link, slot, share, name)
+        # Only the known form is tried before clearing. One late response ends a search through all forms, so a slow
+        # station that replaces no profile would never get its cut.
+        form = self._forms(slot)[0]
+        if slot.traits.replaces_profiles:
+            outcome = await self._set(link, slot, share, name, [form])
+            if outcome is not Outcome.REFUSED:
                 return outcome
         # In between the default holds, which is counted too.
         if await link.clear(link.by_id(_tx_profile_id(connector))) in (Outcome.UNKNOWN, Outcome.NOT_SENT):
             return Outcome.NOT_SENT
-        if (outcome := await self._set(link, slot, share, name)) is Outcome.ACCEPTED:
+        outcome = await self._set(link, slot, share, name)
+        if outcome is Outcome.ACCEPTED and slot.traits.form == form:
             slot.learn(replaces_profiles=False)
         return outcome
 

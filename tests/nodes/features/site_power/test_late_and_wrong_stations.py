@@ -399,3 +399,15 @@ def test_a_client_gets_no_grant_before_it_asks(tmp_path):
         assert slot.grant.power_w == MAX_W
 
     play(tmp_path, story)
+
+
+def test_a_slow_station_that_replaces_no_profile_gets_its_cut(tmp_path):
+    async def story(garage):
+        charger = await charging_station(garage, LIMIT_W, quirks=(Quirk.NO_REPLACING, Quirk.PROFILE_TIMES_OUT))
+        await garage.wait(120)
+        assert charger.drawn_w == MAX_W
+        garage.define(limit_w=HALF_W, scheduler="equal_share")
+        await garage.wait(120)
+        assert charger.drawn_w == HALF_W
+
+    play(tmp_path, story, points=1)
