@@ -74,17 +74,13 @@ class Authorizations:
         """Store the authorization of an unconfirmed booking, which may have been made nevertheless."""
         self._journal.register(await self._with_published(authorization))
 
-    async def has_booked(self, driver_id: str, point_id: str, key: str | None) -> bool:
-        """Whether an earlier attempt of the request with this key has made, or may have made, a booking."""
+    async def of_request(self, driver_id: str, point_id: str, key: str | None) -> list[Authorization]:
+        """Return the authorizations of the attempts with this key that have made, or may have made, a booking."""
         contract = self._contracts.of(driver_id).get(owner_of(point_id))
         if key is None or contract is None:
-            return False
+            return []
         given = await self._store.read(queries.list_authorizations, contract.id, point_id, 0)
-        return any(authorization.key == contract.key(key) for authorization in given)
-
-    def withdraw(self, authorization_id: str) -> None:
-        """Delete an authorization from which no bill can follow."""
-        self._journal.register(Authorization(id=authorization_id, contract_id="", until_ms=0, is_deleted=True))
+        return [authorization for authorization in given if authorization.key == contract.key(key)]
 
     async def cancel(self, reservation_id: str, *, is_free: bool) -> None:
         """End the authorization of a cancelled reservation.
@@ -95,15 +91,17 @@ class Authorizations:
         authorization = await self._store.read(queries.find_authorization, reservation_id)
         is_early = authorization is not None and now_ms + CLOCK_ERROR_MS < (authorization.from_ms or 0)
         if is_free or is_early:
-            self.withdraw(reservation_id)
+            self._journal.register(Authorization(id=reservation_id, contract_id="", until_ms=0, is_deleted=True))
         elif authorization is not None:  # it stays, because the owner may bill a fee
             self._journal.register(replace(authorization, until_ms=min(authorization.until_ms, now_ms)))
 
-    async def confirm(self, authorization: Authorization, reservation_id: str, confirmation: Json) -> None:
-        """Give an authorization its reservation's id and the confirmed price.
+    async def confirmed(
+        self, authorization: Authorization, reservation_id: str, confirmation: Json
+    ) -> tuple[list[Authorization], Authorization]:
+        """Return the authorizations of a request's attempts, and the reservation's authorization that replaces them.
 
-        The authorization replaces others for the same reservation: from the request's earlier attempts, and from before
-        a move.
+        The new authorization has the reservation's id and the confirmed price. It covers the times of all attempts, and
+        the times from before a move.
         """
         contract = self._contracts.by_id[authorization.contract_id]
         confirmed = await self._with_published(replace(authorization, id=reservation_id))
@@ -111,8 +109,8 @@ class Authorizations:
         given = await self._store.read(queries.list_same_booking, authorization, reservation_id)
         for earlier in given:
             confirmed = confirmed.joined(earlier)
-            self.withdraw(earlier.id)
-        self._journal.register(confirmed)
+        attempts = [earlier for earlier in given if earlier.id != reservation_id]
+        return attempts, confirmed
 
     async def for_card(self, contract: Contract, card: Card, asked: VouchCard, offline_ms: int) -> None:
         """Vouch for one charge with a card. A repeated check for the same charge replaces the earlier check.

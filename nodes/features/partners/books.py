@@ -12,7 +12,7 @@ from nodes.domain.ids import owner_of
 from nodes.domain.json_object import Json
 from nodes.domain.partners import bills, objections
 from nodes.domain.partners.bills import PartnerBill
-from nodes.domain.partners.contract import Contract, home_of
+from nodes.domain.partners.contract import Authorization, Contract, home_of
 from nodes.domain.partners.objections import Knowledge
 from nodes.domain.tariffs.pricing import Tariff, write_tariff
 from nodes.features.partners import queries
@@ -34,7 +34,7 @@ FindTariff = Callable[[str], Awaitable[Tariff]]
 class Books:
     """Stores the bills between partners, and validates incoming bills.
 
-    A stored row changes only with its dispute or refusal. ``_lock`` is held from reading a row to saving it.
+    A stored row changes only with its dispute, refusal or authorization. ``_lock`` is held from reading a row to saving it.
     """
 
     def __init__(
@@ -63,6 +63,8 @@ class Books:
         self._publications = publications
         self._find_tariff = find_tariff
         self._lock = asyncio.Lock()
+        self._last_segment = 0
+        """The journal's segment with the row that was saved last."""
 
     async def flushed(self) -> None:
         """Wait until all writes so far have been committed."""
@@ -132,6 +134,26 @@ class Books:
                 self._save(row, is_new=row.id == copy.id)
             self._agreements.change(partner, received=entry.sequence, received_key=copy.id)
         return True
+
+    async def replace_authorizations(
+        self, ended: Sequence[Authorization], confirmed: Authorization | None = None
+    ) -> None:
+        """Delete the authorizations of a booking's attempts, and store the confirmed authorization, if there is one.
+
+        The bills that have used up a deleted authorization are judged again, in the same transaction. Otherwise a
+        booking would pay for one bill per attempt, and for a further bill after its confirmation.
+        """
+        async with self._lock:
+            await self._journal.flushed(self._last_segment)  # a booking needn't wait for other writes
+            spenders = await self._store.read(queries.list_spenders, ended) if ended else []
+            rows = await self._judged_again(spenders, ended, confirmed) if spenders else []
+            for authorization in ended:
+                self._journal.register(replace(authorization, is_deleted=True))
+            if confirmed is not None:
+                self._journal.register(confirmed)
+            for row in rows:
+                self._save(row)
+                self.on_change(row.partner)
 
     async def in_force(self, bill_id: str) -> list[PartnerBill]:
         """Return the copies of a partner's bills in force that have this id."""
@@ -209,7 +231,7 @@ class Books:
                     self.on_change(copy.partner)
 
     def _save(self, row: PartnerBill, *, is_new: bool = False) -> None:
-        self._journal.register(row)
+        self._last_segment = self._journal.register(row)
         self.disputes.on_saved(row)
         self.on_saved(row, is_new)
 
@@ -246,9 +268,7 @@ class Books:
             return [copy.refused("the driver's company has no such contract")]
 
         # 1. Has this node vouched for the charge?
-        lapsed_ms = self._clock.counted_ms() - bills.LAPSE_MS  # a leap in doubt lets nothing lapse
-        authorizations = await self.read(queries.list_usable, copy.contract_id, copy.point_id, lapsed_ms)
-        copy = bills.judged(copy, bill, earlier, authorizations)
+        copy = bills.judged(copy, bill, earlier, await self._usable(copy))
         if copy.is_refused:
             return [copy]
         if copy.spent is None or any(other.spent == copy.spent for other in earlier):
@@ -267,6 +287,40 @@ class Books:
             or bills.inherited_dispute(copy, bill, earlier)
         )
         return [copy.disputed(reason and reason[:REASON_CHARS_MAX])]
+
+    async def _judged_again(
+        self, spenders: Sequence[PartnerBill], ended: Sequence[Authorization], confirmed: Authorization | None
+    ) -> list[PartnerBill]:
+        """Return the copies that have used up ``ended``, each in force with another authorization or else refused."""
+        remaining = {authorization.id: authorization for authorization in await self._usable(spenders[0])}
+        for attempt in ended:
+            remaining.pop(attempt.id, None)
+        if confirmed is not None:
+            remaining[confirmed.id] = confirmed
+
+        # A credited bill gives up its authorization too, because its correction would inherit the authorization.
+        rows = {row.id: row for row in await self.read(queries.list_neighbours, spenders[0])}
+        rows |= {copy.id: replace(copy, spent=None) for copy in spenders}
+        current = {row.id for row in bills.in_force(list(rows.values()))}
+        for copy in (rows[spender.id] for spender in spenders if spender.id in current):
+            bill = _bill_of(copy)
+            others = [row for row in rows.values() if row.id != copy.id]
+            judged = bills.judged(copy, bill, others, list(remaining.values()))
+            authorization = remaining.get(judged.authorization_id or "")
+            known = Knowledge(now_ms=self._clock.now_ms(), authorization=authorization, point=None, tariff_digest=None)
+            rows[copy.id] = judged.disputed(judged.dispute or objections.impossible_time(bill, known))
+        return [rows[copy.id] for copy in spenders]
+
+    async def _usable(self, copy: PartnerBill) -> list[Authorization]:
+        """Return the authorizations for a bill's contract and point that haven't lapsed."""
+        lapsed_ms = self._clock.counted_ms() - bills.LAPSE_MS  # a leap in doubt lets nothing lapse
+        return await self.read(queries.list_usable, copy.contract_id, copy.point_id, lapsed_ms)
+
+
+def _bill_of(copy: PartnerBill) -> Bill:
+    """Return the bill in a copy's document."""
+    entry = {"sequence": copy.sequence, "month": copy.month, "bill": orjson.loads(copy.document or "null")}
+    return Entry.model_validate(entry).bill
 
 
 def dispute_version(bill: PartnerBill) -> int:

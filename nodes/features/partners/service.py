@@ -58,9 +58,6 @@ class Partners:
             journal, store, clock, random_bytes, contracts, publications, loaded.open_checks
         )
         self.agreements = agreements = Agreements(node_actor, clock, loaded.partners, authorizations.end_checks_at)
-        self.vouching = Vouching(
-            node_id, clock, agreements, contracts, authorizations, send, blocks.check_driver, journal.wait_for_room
-        )
         self.partner_cards = PartnerCards(node_id, journal, clock, ask, random_bytes, agreements, loaded.partner_cards)
         self.home_cards = HomeCards(
             clock, random_bytes, agreements, contracts, authorizations, cards, blocks.is_blocked
@@ -68,6 +65,17 @@ class Partners:
         disputes = Disputes(loaded.disputed)
         self.books = books = Books(
             journal, store, clock, agreements, contracts, publications, find_tariff, disputes, outside_parties
+        )
+        self.vouching = Vouching(
+            node_id,
+            clock,
+            agreements,
+            contracts,
+            authorizations,
+            books,
+            send,
+            blocks.check_driver,
+            journal.wait_for_room,
         )
         self.comparisons = Comparisons(ask, agreements, books)
         self.exchange = Exchange(node_actor, view, clock, ask, agreements, books, self.comparisons)

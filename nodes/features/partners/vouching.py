@@ -14,10 +14,11 @@ from nodes.cluster.sender_guard import ONLY_NAMED_POINTS, Booking, Choosing
 from nodes.domain.commands import Cancel, PlugIn, PrepareStop, StartReservation
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import is_reservation_id, owner_of, point_of
-from nodes.domain.partners.contract import Contract, contract_id, home_of
+from nodes.domain.partners.contract import Authorization, Contract, contract_id, home_of
 from nodes.errors import NoAgreement, PeerUnreachable, RequestError
 from nodes.features.partners.agreements import Agreements
 from nodes.features.partners.authorizations import Authorizations
+from nodes.features.partners.books import Books
 from nodes.features.partners.contracts import Contracts, caller_under
 from nodes.features.partners.messages import Send, mismatch
 from nodes.features.trips.responses import is_busy, is_unknown
@@ -61,6 +62,7 @@ class Vouching:
         agreements: Agreements,
         contracts: Contracts,
         authorizations: Authorizations,
+        books: Books,
         send: Send,
         check_driver: Callable[[str], None],
         wait_for_room: Callable[[], Awaitable[None]],
@@ -74,6 +76,7 @@ class Vouching:
         self._agreements = agreements
         self._contracts = contracts
         self._authorizations = authorizations
+        self._books = books
         self._send = send
 
     def usable_nodes(self, caller: Caller | None) -> frozenset[str] | None:
@@ -201,7 +204,7 @@ class Vouching:
         partner = self._agreements.get(owner)
         lacks_agreement = partner.own is None or (isinstance(action, Booking) and not partner.sends_drivers)
         # A repetition passes: the driver must learn of a booking that was made just before the agreement's end.
-        if lacks_agreement and not await self._authorizations.has_booked(driver_id, request.point_id, request.key):
+        if lacks_agreement and not await self._authorizations.of_request(driver_id, request.point_id, request.key):
             self._agreements.check_sends(owner)
         if isinstance(action, Booking | StartReservation) and not request.is_given_up:
             self._check_driver(driver_id)
@@ -219,25 +222,48 @@ class Vouching:
                 contract = Contract(id=shared, partner=owner, driver_id=driver_id, secret="", created_ms=0)
             return await self._send_under(contract, request)
 
-        # 3. A booking's authorization is stored first, so that its bill is owed even if the response is lost.
         contract = self._contracts.at(owner, driver_id)
+        if request.is_given_up:
+            return await self._settle(contract, request)
+
+        # 3. A booking's authorization is stored first, so that its bill is owed even if the response is lost.
         authorization = await self._authorizations.for_booking(contract, request.point_id, action, request.key)
         response = await _response_of(self._send_under(contract, request))
 
         # 4. The response says whether the booking was made, was not made, or may have been made.
         await self._wait_for_room()
-        body = response.json()
-        booked = str(body.get("reservation_id") or body.get("id"))
-        if response.status < 300 and is_reservation_id(booked) and point_of(booked) == request.point_id:
-            await self._authorizations.confirm(authorization, booked, body)
+        if (booked := _booked_id(request, response)) is not None:
+            await self._confirm(authorization, booked, response)
         elif (response.status >= 400 and is_final(response)) or is_problem(
             response, PROBLEM_TYPES["owner-unreachable"]
         ):
             # Not if the owner was busy: a proxy may have sent the request twice.
-            self._authorizations.withdraw(authorization.id)
+            await self._books.replace_authorizations([authorization])
         elif not is_busy(response):
             await self._authorizations.keep(authorization)
         return response
+
+    async def _settle(self, contract: Contract, request: Request) -> Response:
+        """Send a booking that its client has given up.
+
+        Such a request can't book, so it gets no authorization. Its response decides on the earlier attempts'
+        authorizations.
+        """
+        await self._books.flushed()  # the contract may be new, and a late attempt must get the same key
+        response = await _response_of(self._send_under(contract, request))
+        await self._wait_for_room()
+        given = await self._authorizations.of_request(contract.driver_id, request.point_id, request.key)
+        unconfirmed = [authorization for authorization in given if not is_reservation_id(authorization.id)]
+        if unconfirmed and (booked := _booked_id(request, response)) is not None:
+            await self._confirm(unconfirmed[0], booked, response)
+        elif is_problem(response, ABANDONED):
+            await self._books.replace_authorizations(unconfirmed)
+        return response
+
+    async def _confirm(self, authorization: Authorization, reservation_id: str, response: Response) -> None:
+        """Replace the authorizations of a request's attempts by the authorization of the booked reservation."""
+        attempts, confirmed = await self._authorizations.confirmed(authorization, reservation_id, response.json())
+        await self._books.replace_authorizations(attempts, confirmed)
 
     async def _start_reserved(self, request: Request, wish: PlugIn, driver_id: str, refusal: Response) -> Response:
         """Start the driver's next reservation at a point, or return ``refusal`` if there is none.
@@ -297,6 +323,14 @@ async def _response_of(asking: Awaitable[Response]) -> Response:
         return await asking
     except RequestError as error:
         return error_response(error)
+
+
+def _booked_id(request: Request, response: Response) -> str | None:
+    """Return the id of the reservation that a response confirms at the request's point, or None."""
+    body = response.json()
+    booked = str(body.get("reservation_id") or body.get("id"))
+    is_confirmed = response.status < 300 and is_reservation_id(booked) and point_of(booked) == request.point_id
+    return booked if is_confirmed else None
 
 
 def _may_know_better(request: Request, response: Response) -> bool:

@@ -90,6 +90,10 @@ class Disk:
 
     list_same_booking = list_authorizations
 
+    def list_spenders(self, authorizations):
+        names = {authorization.id for authorization in authorizations}
+        return [row for row in self.all(PartnerBill) if row.authorization_id in names]
+
     def list_usable(self, _contract_id, _point_id, lapsed_ms):
         return [row for row in self.all(Authorization) if row.until_ms >= lapsed_ms]
 

@@ -12,6 +12,7 @@ from nodes.cluster.foreign_nodes import ForeignNodes
 from nodes.cluster.gossip.replication_responses import ConfirmedPosition
 from nodes.domain.billing.bill import BillCause
 from nodes.domain.billing.rules import credit_of
+from nodes.domain.commands import PlugIn
 from nodes.errors import StaleEpoch
 from nodes.features.partners import disputes, queries
 from nodes.features.partners import exchange as exchange_module
@@ -29,6 +30,7 @@ from tests.nodes.features.partners.companies import (
     correct,
     driver,
     issue,
+    last_bill,
     new_point,
     ok,
     operator,
@@ -342,3 +344,20 @@ async def test_a_partner_that_was_restored_is_still_used_but_a_node_of_the_compa
     assert (known.forked is None) is is_partner
     if is_partner:
         await ok(driver(net, "ana").reserve("server2.a"), 201)
+
+
+async def test_both_companies_learn_that_a_bill_has_lost_its_authorization(net):
+    await agree(net)
+    point_id = await new_point(net)
+    await charge(net, driver(net, "ana"), point_id)
+    bill = await last_bill(net)
+    home = net.nodes[A].partners
+    attempt = await home.authorizations.for_booking(home.contracts.of("ana")[B], point_id, PlugIn("ana"), "lost")
+    issue(net, bill)
+    both = brl(2 * bill.incl_minor, 2)
+    assert await books(net) == (both, both, [])
+
+    await home.books.replace_authorizations([attempt])
+    await settled(net)
+    one = brl(bill.incl_minor, 1)
+    assert await books(net) == (both, one, one)

@@ -56,5 +56,5 @@ async def test_what_a_node_of_the_company_says_itself_is_passed_on(answer):
     async def send(*_):
         return answer
 
-    vouching = Vouching("b2", SimpleNamespace(monotonic_s=lambda: 0), None, None, None, send, None, None)
+    vouching = Vouching("b2", SimpleNamespace(monotonic_s=lambda: 0), None, None, None, None, send, None, None)
     assert await vouching._relay(Request("a.p", Reserve("ana", 1, 2)), "b1") is answer
