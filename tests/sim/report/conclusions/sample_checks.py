@@ -176,7 +176,7 @@ def never_decided(run: Played) -> int:
     learned = {
         attempt.id
         for attempt in run.load
-        if attempt.done.get("trip", "") in known_trips and attempt.done["status"] == 202
+        if attempt.done.get("trip", "") in known_trips and attempt.done.get("status") == 202
     }
     lost = set(last.index[~last["decided"]]) - tidied - learned
     report = report_of(run)

@@ -57,10 +57,11 @@ def busy_scenario(seed: int) -> Json:
     fleet["rate_per_s"] *= 2
     fleet["crowds"].append({"drivers": rng.randint(50, 120), "at_s": rng.randint(2, 9), "every_s": rng.choice([5, 60])})
     canceller = fleet["classes"][-1]
+    asks_for = "point" if "companies" in scenario["network"] else "site"  # partners' drivers must name their point
     fleet["classes"] += [
         {"name": "measuring", "behaviour": "mine.py:measuring"},
         canceller | {"name": "traveller", "share": 0.3, "trip_share": 1},
-        canceller | {"name": "easy", "share": 0.3, "asks_for": "site"},
+        canceller | {"name": "easy", "share": 0.3, "asks_for": asks_for},
     ]
     scenario["network"]["sites"] = [
         {"name": "Yard", "chargers": {"count": 4}, "vehicles_per_h": 3_600, "classes": ["easy"]}
