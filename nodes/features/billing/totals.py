@@ -37,8 +37,8 @@ async def read_totals(
 ) -> Response:
     """Return the given nodes' totals ``by`` driver or point. A single driver's totals include bills ``at_partners``.
 
-    Each node returns its first rows in the order of ids, so the returned rows are exact even if there are more. The
-    largest rows of each node would not add up to the largest of all.
+    Each node returns its first rows in the order of ids, so the returned rows are exact even if there are more. Rows
+    can't be ranked by size, because each node's largest rows need not be the largest of all.
 
     A driver's staff number comes from this node's contact, or else from a node that has bills of the driver.
     """
@@ -56,7 +56,7 @@ async def read_totals(
             copies = await at_partners.bills(replace(query, is_current=True))
         for bill in copies:
             rows.append(queries.Subtotal(bill[f"{by}_id"], bill["currency"], 1, bill["energy_wh"], bill["incl_minor"]))
-        return rows, False
+        return rows, False  # a row beyond ``TOTALS_MAX`` sets ``has_more`` below
 
     call = api_get("/v1/totals", by=by, **{name: getattr(query, name) for name in _FILTERS})
     question = Question(
@@ -70,12 +70,18 @@ async def read_totals(
     gathered = await fan_out.gather(node_ids, question)
     parts = gathered.parts.values()
     rows = sorted(chain.from_iterable(rows for rows, _ in parts))
-    items = [
-        queries.Subtotal(*key, *map(sum, zip(*(row[2:] for row in same), strict=True)))._asdict()
-        for key, same in groupby(rows, _KEY)
-    ]
+    items = [_added_up(list(same))._asdict() for _, same in groupby(rows, _KEY)]
     if by == "driver":
         for item in items:
             item["staff_number"] = staff_numbers.get(item["id"], "")
     has_more = len(items) > TOTALS_MAX or any(is_cut for _, is_cut in parts)
     return gathered.respond({"items": items[:TOTALS_MAX], "has_more": has_more})
+
+
+def _added_up(rows: Sequence[queries.Subtotal]) -> queries.Subtotal:
+    """Return the sum of rows that have the same id and currency."""
+    return rows[0]._replace(
+        charges=sum(row.charges for row in rows),
+        energy_wh=sum(row.energy_wh for row in rows),
+        incl_minor=sum(row.incl_minor for row in rows),
+    )

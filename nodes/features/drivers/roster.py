@@ -77,7 +77,7 @@ class Roster:
             self._index = []
 
     async def _updated_index(self) -> list[tuple[str, str]]:
-        """Return the index, after sorting the written names in or reading all names."""
+        """Return the index, after sorting the written names in. If ``_written`` is None, all names are read anew."""
         index = self._index
         written = self._written
         meanwhile: set[str] = set()
@@ -94,6 +94,7 @@ class Roster:
         except BaseException:  # also a cancellation leaves the index incomplete
             self._written = None
             raise
+        # ``_on_written`` may have stopped tracking during the awaits. The index then serves only the present page.
         self._index = index if self._written is meanwhile else []
         return index
 

@@ -61,13 +61,17 @@ class Handshake:
         return party, secret
 
     async def register_at(self, party: Party, versions_url: str) -> tuple[Party, str]:
-        """Register at a party whose ``secret`` is its token A. Returns the updated party and its company's name."""
+        """Register at a party whose ``secret`` is its one-time token for registration (OCPI's token A).
+
+        Returns the updated party and its company's name.
+        """
         party = await self._with_endpoints(party, versions_url, VERSIONS)
         url = dict(party.endpoints).get("credentials")
         if url is None:
             raise Refused("the party has no endpoint for credentials", Status.NO_ENDPOINTS)
         secret = self._parties.new_secret()
         digest = digest_of(secret)
+        # The party calls this node with the new secret before it responds, so that secret counts during the POST.
         self.offered[digest] = replace(party, state=PartyState.JOINING)
         try:
             theirs = read(Credentials, await self._data(party, "POST", url, self.credentials(secret)))

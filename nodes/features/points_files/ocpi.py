@@ -233,6 +233,7 @@ def _strength(connector: dict[str, Plain]) -> float:
 
 
 def _power(draft: Draft, at: Path, connector: dict[str, Plain], notes: Notes) -> None:
+    """Give the draft a connector's power, which is stated, or else computed from voltage and current."""
     key, power = power_of(connector)
     if key is None:
         message = (
@@ -245,6 +246,7 @@ def _power(draft: Draft, at: Path, connector: dict[str, Plain], notes: Notes) ->
     volts, amperes = _electricity(connector)
     if key != "max_electric_power" and volts and amperes and _is_between_phases(connector, volts):
         notes.add(f"{volts} V of three phases are taken as the voltage between them", str(draft.fields.get("id")))
+        # Stored points may have the voltage as that of each phase. The importer needs that power to recognise them.
         draft.former["max_power_w"] = volts * amperes * PHASES["AC_3_PHASE"]
 
 

@@ -102,18 +102,22 @@ class Propagation:
         return [hole for hole in self.holes if hole.from_s < until_s and from_s < hole.end_s]
 
     def settled_s(self, from_s: float) -> float:
-        """Return when all changes before ``from_s`` had arrived, and no node marked a peer as stale; infinite if never."""
+        """Return when all changes before ``from_s`` had arrived, and no node marked a peer as stale; infinite if never.
+
+        A *hole* is a period without readings of a node. A *mark* is a period in which a node calls a peer stale.
+        """
         # 1. Wait for the changes.
         earlier = (lag for lag in self.lags if lag.from_s <= from_s)
         arrived_s = max([from_s, *(inf if lag.ended_by == "run" else lag.until_s for lag in earlier)])
-        # 2. A restarted node is read a moment after it is ready, and tells only then whom it marks.
+        # 2. A restarted node is read a moment after it is ready, so its marks are known only when that hole ends.
         brief_holes = (hole for hole in self.holes_in(from_s, arrived_s) if hole.end_s <= arrived_s + _NOTICED_S)
         known_s = max([arrived_s, *(hole.end_s for hole in brief_holes)])
         # 3. Wait for the marks of that moment, and for the lasting marks that follow at once.
         settled_s = known_s
         for mark in sorted(self.marks):
             is_lasting = mark.until_s - mark.from_s >= _NOTICED_S
-            if mark.from_s <= (settled_s + _NOTICED_S if is_lasting else known_s):
+            follows_at_once = is_lasting and mark.from_s <= settled_s + _NOTICED_S  # healthy gossip has brief marks
+            if mark.from_s <= known_s or follows_at_once:
                 settled_s = max(settled_s, mark.until_s)
         return settled_s
 

@@ -112,6 +112,10 @@ class StationWatch:
         return warnings.last, warnings.last_ms
 
     def _check_connector(self, connector: Connector) -> None:
+        """Count the checks at which a connector has been in one state, so that ``_note`` knows when the node must have reacted.
+
+        The node must react only to a charge that goes on, and to a vehicle that has left. Any other state ends the period.
+        """
         station = self._station
         node = self._hosts[self._place.node_id].node
         before = self._periods.pop(connector.id, None)
