@@ -180,6 +180,9 @@ FURTHER_TESTS = {
     "nodes/util/trusted_clock.py": ["nodes/features/timekeeping"],
     "sim/audit/site_power/balance.py": ["sim/measure/test_balance.py", "sim/measure/test_site_battery.py"],
     "sim/city/site_power/battery_reserve.py": ["sim/measure/test_balance.py", "sim/measure/test_site_battery.py"],
+    "sim/measure/faults": ["sim/report/conclusions/test_samples.py"],
+    "sim/measure/limits": ["sim/own_code/test_own_figures.py", "sim/measure/faults/test_bystanders.py"],
+    "sim/measure/own_figures.py": ["sim/own_code/test_own_figures.py"],
 }
 """For source whose guards are also tested outside its mirrored folder: those tests, relative to ``tests``."""
 
