@@ -55,8 +55,8 @@ class Companies:
 
 
 @contextmanager
-def running_companies(folder: Path) -> Iterator[Companies]:
-    """Start the nodes, name the companies, and wait until each node has all points with their names."""
+def running_companies(folder: Path, *options: str) -> Iterator[Companies]:
+    """Start the nodes with further ``options``, name the companies, and wait until each node has all points with their names."""
     companies = Companies()
     trusted = str(folder / "network.json")
     recarga("keys", "new", trusted)
@@ -74,7 +74,7 @@ def running_companies(folder: Path) -> Iterator[Companies]:
         stack.callback(Process("broker", "--port", port).stop)
         ports = {node_id: free_port() for node_id in POINTS}
         for node_id, name in POINTS.items():
-            more = ["--broker", f"mqtt://127.0.0.1:{port}", "--auth-keys", trusted]
+            more = ["--broker", f"mqtt://127.0.0.1:{port}", "--auth-keys", trusted, *options]
             more += (f"--peer={other}=http://127.0.0.1:{at}" for other, at in ports.items() if other != node_id)
             companies.nodes[node_id] = node(folder, node_id, {name.lower(): name}, *more, port=ports[node_id])
             stack.callback(companies.nodes[node_id].stop)

@@ -14,7 +14,7 @@ from tests.nodes.web.browser_user import BrowserUser, is_connection_error, press
 from tests.nodes.web.car_park import date_in, time_ms
 from tests.nodes.web.driver_page import plan, press
 from tests.nodes.web.network import done, node, point
-from tests.nodes.web.presses import TARIFF, Scene
+from tests.nodes.web.presses.scene import TARIFF, Scene
 from tests.support import waiting
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
@@ -184,3 +184,20 @@ def test_a_points_form_follows_in_untouched_fields_and_overwrites_no_unseen_chan
     page.get_by_text("Somebody has changed this point meanwhile").wait_for()
     assert page.locator("#new-name").input_value() == "Theirs"
     assert scene.has(f"points/{scene.near}?fresh=true", name="Theirs", max_power_w=11_000)
+
+
+@pytest.mark.parametrize("is_extended", [False, True])
+def test_a_charge_whose_reservation_is_unread_is_stopped_only_as_it_was_started(
+    scene: Scene, user: BrowserUser, is_extended: bool
+) -> None:
+    session, reservation = scene.start_charge()
+    scene.send("POST", f"{session}/meter", {"driver_id": scene.name, "energy_wh": 1})
+    page = open_view(user, scene, "trip")
+    page.route(lambda address: "/v1/reservations" in address, lambda route: route.abort())
+    page.goto(f"{scene.url}/ui/?unread#/mine")
+    if is_extended:
+        scene.lengthen(reservation)
+    with page.expect_response("**/stop?*") as stopped:
+        press_and_confirm(page.get_by_role("button", name="Stop charging"))
+    assert stopped.value.status == (412 if is_extended else 200)
+    assert scene.has(session, status="ACTIVE") == is_extended

@@ -7,15 +7,17 @@ No change takes effect on a version that its sender didn't see, or after its sen
 import random
 import re
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack
+from contextlib import AbstractContextManager, ExitStack, nullcontext
+from itertools import count
 from typing import Any
 
 import pytest
 
-from tests.nodes.web.browser_user import BrowserUser, is_connection_error, wait_until, wait_until_stable
-from tests.nodes.web.conftest import wait_for_points
-from tests.nodes.web.network import WebNetwork, ask, done
-from tests.nodes.web.presses import PRESSES, Press, Scene
+from tests.nodes.web.browser_user import BrowserUser, wait_until, wait_until_stable
+from tests.nodes.web.network import ask
+from tests.nodes.web.presses import COMPANY_PRESSES, IRREVERSIBLE_PRESSES, PRESSES, networks
+from tests.nodes.web.presses.networks import Network
+from tests.nodes.web.presses.scene import Press, Scene
 from tests.support import waiting
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
@@ -26,9 +28,12 @@ FAULTS = ("none", "delayed request", "lost response", "frozen", "killed", "chang
 
 NETWORK = """
 const realFetch = fetch;
-Object.assign(window, { passes: Infinity, fault: null, underWay: 0, toasts: new Set() });
+Object.assign(window, { passes: Infinity, fault: null, underWay: 0, reading: 0, toasts: new Set() });
 window.fetch = async (url, options = {}) => {
-    if ((options.method ?? "GET") === "GET") return realFetch(url, options);
+    if ((options.method ?? "GET") === "GET") {
+        reading += 1;
+        return realFetch(url, options).finally(() => (reading -= 1));
+    }
     underWay += 1;
     try {
         if (passes-- === 0) window.gate = Promise.withResolvers();
@@ -49,42 +54,42 @@ new MutationObserver(() => document.querySelectorAll(".toast").forEach((toast) =
 """
 """Lets ``passes`` changing requests pass, holds the next at a gate, and then applies ``fault`` to all."""
 STRIP = "document.querySelector('.requests').innerText"
-SHOWN = (
-    """[...document.querySelectorAll(".requests, dialog[open], .outcome, .stop-line")].map((part) => part.innerText)"""
-)
+PARTS = ".requests, dialog[open], .outcome, .stop-line, .note.good"
+SHOWN = f"[...document.querySelectorAll('{PARTS}')].map((part) => part.innerText)"
 SAID = f"[...toasts, ...{SHOWN}].join(' | ')"
 IS_TRYING = "JSON.parse(localStorage['recarga.outbox'] ?? '[]').some(({ untilMs }) => untilMs > 0)"
-IS_QUIET = f"underWay === 0 && !{IS_TRYING}"
+IS_QUIET = f"underWay === 0 && reading === 0 && !{IS_TRYING}"
 
 MAYBE = "Not confirmed\\."
 DENIAL = re.compile(
     "had no effect|not carried out|nothing was (saved|changed)|not (been )?(saved|cancelled|started)|for 0 of|is taken|"
+    "is registered already|"
     "does not (answer|respond)|is down|No connection|applies only at|Not yet confirmed by|is not complete|still stands",
     re.IGNORECASE,
 )
+PROMISE = re.compile(
+    r"Still to be cancelled|is being erased|Not yet confirmed by [^|]*?(will arrive there by itself|sent again until then)"
+)
+"""Words with which the page says that the nodes complete a change by themselves. All effects must then follow."""
 
 
 @pytest.fixture(scope="module")
-def network(tmp_path_factory: pytest.TempPathFactory) -> Iterator[WebNetwork]:
-    """Two nodes of one company."""
-    running = WebNetwork(tmp_path_factory.mktemp("outcomes"))
-    try:
-        running.start()
-        wait_for_points(running)
-        for server in (running.server1, running.server2):
-            done(f"{server.url}/v1/company", "PUT", {"name": "Lua"})
-        yield running
-    finally:
-        running.stop()
+def one_company(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Network]:
+    with networks.one_company(tmp_path_factory.mktemp("outcomes")) as network:
+        yield network
 
 
-def wait_for_both_nodes(network: WebNetwork) -> None:
-    def are_alive() -> bool:
-        states = [node["state"] for node in done(f"{network.server1.url}/v1/nodes")["items"]]
-        reply = ask(f"{network.server1.url}/v1/points/server2.farol?fresh=true")
-        return states == ["ALIVE"] * 2 and reply.status == 200
+@pytest.fixture(scope="module")
+def two_companies(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Network]:
+    with networks.two_companies(tmp_path_factory.mktemp("companies")) as network:
+        yield network
 
-    waiting.wait_until(are_alive)
+
+def network_for(make: Callable[[Any], Press], request: pytest.FixtureRequest) -> AbstractContextManager[Network]:
+    """Return the network that a press needs. No network starts before a press needs it."""
+    if make in IRREVERSIBLE_PRESSES:
+        return networks.one_company(request.getfixturevalue("tmp_path_factory").mktemp("irreversible"))
+    return nullcontext(request.getfixturevalue("two_companies" if make in COMPANY_PRESSES else "one_company"))
 
 
 def give_up(page: Any) -> None:
@@ -104,11 +109,13 @@ def judge(wish: Press, page: Any, is_rivalled: bool) -> list[bool]:
         wait_until(page, f"!/{MAYBE}/.test({STRIP})")
     wait_until(page, IS_QUIET)
     said = wait_until_stable(page, SAID)
-    if "Still to be cancelled" in said:
+    print("said:", said)
+    if PROMISE.search(said):
         waiting.wait_until(lambda: all(wish.effects()))
+        said = PROMISE.sub("", said)
     effects = wish.effects()
     strip = page.evaluate(STRIP)
-    print("said:", said, "effects:", effects)
+    print("effects:", effects)
     if re.search(MAYBE, strip):
         return effects
     if (counted := re.search(r"for (\d+) of \d+ bookings", strip)) is not None:
@@ -124,33 +131,34 @@ def judge(wish: Press, page: Any, is_rivalled: bool) -> list[bool]:
 
 
 def drawn_cases() -> list[Any]:
-    """Return each press with each fault. CI gets a few of the presses, each with one fault."""
+    """Return each press with each fault. CI gets a few presses that share one network, each with one fault."""
     draw = random.Random(1)
-    quick = dict(zip(draw.sample(PRESSES, QUICK_PRESSES), FAULTS[1:] * 2, strict=False))
+    quick: dict[object, str] = dict(zip(draw.sample(PRESSES, QUICK_PRESSES), FAULTS[1:] * 2, strict=False))
     return [
         pytest.param(make, fault, marks=() if quick.get(make) == fault else pytest.mark.nightly)
-        for make in PRESSES
+        for make in (*PRESSES, *COMPANY_PRESSES, *IRREVERSIBLE_PRESSES)
         for fault in FAULTS
     ]
 
 
 @pytest.mark.parametrize(("make", "fault"), drawn_cases())
 def test_the_pages_last_word_about_a_press_is_true(
-    network: WebNetwork, user: BrowserUser, make: Callable[[Scene], Press], fault: str
+    request: pytest.FixtureRequest, user: BrowserUser, make: Callable[[Any], Press], fault: str
 ) -> None:
-    wait_for_both_nodes(network)
-    scene = Scene(network.server1.url)
-    wish = make(scene)
-    for passes in range(wish.requests if fault not in ("none", "changed before") else 1):
-        if passes > 0:
-            scene = Scene(network.server1.url)
-            wish = make(scene)
-        play(network, user, scene, wish, fault, passes)
+    for passes in count():
+        with network_for(make, request) as network:
+            network.wait_for_all_nodes()
+            scene = network.new_scene()
+            with scene.cleanup:
+                wish = make(scene)
+                play(network, user, scene, wish, fault, passes)
+        if passes + 1 == wish.requests or fault in ("none", "changed before"):
+            break
 
 
-def play(network: WebNetwork, user: BrowserUser, scene: Scene, wish: Press, fault: str, passes: int) -> None:
+def play(network: Network, user: BrowserUser, scene: Scene, wish: Press, fault: str, passes: int) -> None:
     """Press, let the fault hit all changing requests after the first ``passes``, end the fault, and judge."""
-    page = user.open(scene.url, "/ui/", zone="UTC", driver=scene.name, expects=is_connection_error)
+    page = network.open_page(user, scene, wish.role)
     delayed: list[dict[str, Any]] = []
     page.expose_function("logDelay", lambda request: delayed.append(request))  # noqa: PLW0108 - Playwright takes no builtin
     page.add_init_script(NETWORK)
@@ -176,15 +184,15 @@ def play(network: WebNetwork, user: BrowserUser, scene: Scene, wish: Press, faul
         if fault in ("changed before", "overtaken") and wish.rival and rivals_version is None:
             let_rival_change()
         if fault == "frozen":
-            faults.enter_context(network.server2.frozen())
+            faults.enter_context(network.far.frozen())
         if fault == "killed":
-            network.server2.kill()
-            faults.callback(network.server2.start)
+            network.far.kill()
+            faults.callback(network.far.start)
         page.evaluate("name => { fault = name; gate.resolve(); }", fault)
         if fault in FAULTS[1:5]:
             give_up(page)
         page.evaluate("fault = null")
-    wait_for_both_nodes(network)
+    network.wait_for_all_nodes()
 
     effects = judge(wish, page, is_rivalled=rivals_version is not None)
     assert all(effects) or fault != "none"
@@ -192,6 +200,7 @@ def play(network: WebNetwork, user: BrowserUser, scene: Scene, wish: Press, faul
         assert version_of(scene.read(wish.rivals_record)) == rivals_version
     if not re.search(MAYBE, page.evaluate(STRIP)):
         for request in delayed:
-            ask(request["url"], request["method"], request["body"] and request["body"].encode(), **request["headers"])
+            headers = request["headers"] | network.credentials(wish.role)
+            ask(request["url"], request["method"], request["body"] and request["body"].encode(), **headers)
         assert wish.effects() == effects, "a request has taken effect after the page's last word"
     page.context.close()
