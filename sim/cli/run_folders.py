@@ -134,7 +134,10 @@ def report(
         check_ci_files(run_dir)
         if requests:
             write_requests(run_dir)
-        raise typer.Exit(int(report_on(folder, json=json, details=details, charts=charts)))
+        code = report_on(folder, json=json, details=details, charts=charts)
+        if requests and not json:
+            console().print(f"Requests: {folder.tables / 'requests.csv'}")
+        raise typer.Exit(int(code))
 
 
 def replay(

@@ -273,7 +273,7 @@ def never_decided_words(report: Report) -> str:
     if not report.never_decided.count or report.undecided_visits is None:
         return report.never_decided.words
     lost = count(report.undecided_visits, "driver")
-    return f"{report.never_decided.words} The run lost {lost} for lack of a decision; the others went on."
+    return f"{report.never_decided.words} Of all classes, the run lost {lost} for lack of a decision."
 
 
 def _fault_cells(report: Report, fault: Fault) -> list[str]:

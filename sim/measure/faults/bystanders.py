@@ -139,7 +139,8 @@ def bystander_rows(recording: Recording) -> set[int]:
 
 def bystanders_by_event(recording: Recording, faults: Iterable[Fault]) -> list[Bystanders]:
     """Return the bystanders of each event; nothing if crowds were the whole load. ``faults`` have their recoveries."""
-    if not recording.begin.has_nodes or not (requests := _Requests(recording)).rows:
+    requests = _Requests(recording)
+    if not requests.rows:
         return []
     recoveries = [Period(fault.mended_s, fault.mended_s + fault.lingered_s) for fault in faults if fault.lingered_s]
     disturbed = requests.due_in([*recoveries, *(period for event in requests.events for period in event.periods)])

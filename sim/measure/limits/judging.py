@@ -2,7 +2,9 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from difflib import ndiff
 from enum import StrEnum
+from itertools import product
 from math import inf
 from typing import Self
 
@@ -119,6 +121,8 @@ NOT_TESTED = (
 _NO_WAITS = "not tested: with virtual.cpu: none, no request waits for another request to be computed"
 _HOLE = "the record of versions has a hole, so the figure is incomplete"
 NEVER = "it never pays back"
+_TYPO_LETTERS_MAX = 3
+"""``trys`` is a misspelling of ``tries``, whereas ``search_errors`` is none of ``search_s``."""
 _DECISIONS = ("goodput", "accepted", "refused")
 """Counts that are a throughput if a limit names nothing else. Beside ``offered``, they form a share."""
 _SENT = ("offered", "retried")
@@ -178,9 +182,15 @@ def unrecorded_words(figures: Sequence[Figure], recording: Recording) -> str:
 
 
 def _looks_misspelt(figures: Sequence[Figure], recording: Recording) -> bool:
-    """Whether a figure has a name that was never recorded, but is similar to a recorded name."""
+    """Whether a figure has a name that was never recorded, but is a typing error away from a recorded name."""
     recorded = recording.own_figures
-    return any(suggestion(figure.own_name, recorded) for figure in figures if figure.own_name not in recorded)
+    unknown = {figure.own_name for figure in figures if figure.own_name is not None} - recorded.keys()
+    return any(_differing_letters(name, known) <= _TYPO_LETTERS_MAX for name, known in product(unknown, recorded))
+
+
+def _differing_letters(name: str, other: str) -> int:
+    """Return the number of letters that only one of two names has."""
+    return sum(not line.startswith(" ") for line in ndiff(name, other))
 
 
 def _lacks_bystanders(figures: Sequence[Figure], measured: Measured) -> str:

@@ -60,7 +60,8 @@ def test_limits_judge_own_figures_and_the_page_charts_them(mode: str) -> None:
         ("count(own.trys) == 0", "virtual", "INVALID"),
         ("p95(own.unheard_of) < 3", "model", "INVALID"),
         ("sum(own.unheard_of) > 3", "model", "INVALID"),
-        ("sum(own.refusals) < 10", "model", "PASS"),
+        ("sum(own.vistis) < 10", "model", "INVALID"),
+        ("sum(own.tries_lost) < 10", "model", "PASS"),
         ({"limit": "p95(own.trys) < 3", "strict": False}, "model", "PASS"),
     ],
 )

@@ -93,6 +93,34 @@ def test_the_numbers_of_requests_decide_the_figures(before: int, during: int, wo
     assert report_of(run, tmp_path).bystanders[0].words == words
 
 
+def test_too_few_decided_requests_give_errors_but_no_latency(tmp_path: Path) -> None:
+    run = crashed()
+    add(run, 100, 1, 0.01)
+    add(run, 10, 11, 0.03)
+    add(run, 30, 12, 1, **TIMEOUT)
+    (found,) = report_of(run, tmp_path).bystanders
+    assert found.words == "100 requests before → 40 bystanders: errors 0 % → 75.0 %"
+
+
+@pytest.mark.parametrize(("reads", "reservations"), [(100, 2), (0, 0)])
+def test_earlier_requests_that_are_few_of_the_right_kind_are_not_compared(
+    reads: int, reservations: int, tmp_path: Path
+) -> None:
+    run = crashed()
+    add(run, reads, 1, 0.001, f="read")
+    add(run, reservations, 1, 0.01)
+    add(run, 1, 11, 0.001, f="read")
+    add(run, 50, 11, 0.03, **({} if reads else TIMEOUT))
+    (found,) = report_of(run, tmp_path).bystanders
+    assert (found.before, found.during.requests) == (None, 51)
+
+
+def test_a_load_of_crowds_alone_has_no_bystanders(tmp_path: Path) -> None:
+    run = crashed()
+    add(run, 30, 11, 0.01, class_name="crowd", vehicle=-1)
+    assert report_of(run, tmp_path).bystanders == []
+
+
 def test_limits_on_bystanders_leave_out_crowds_and_all_that_concerns_the_broken_node(tmp_path: Path) -> None:
     run = crashed(slo=["max(bystanders) < 20ms", "bystanders.offered == 1", "p99(bystanders.cancel) < 1s"])
     run.request(11, 0.03)
@@ -138,6 +166,9 @@ def test_the_drivers_last_attempt_says_whether_a_request_was_decided(
     run.request(11, 1, key="same", **TIMEOUT)
     run.request(13, 1, key="same", **TIMEOUT)
     run.request(25, key="same", **last)
-    (fault,) = report_of(run, tmp_path).faults
+    report = report_of(run, tmp_path)
+    assert report.never_decided is not None
+    assert ("never decided" in report.never_decided.words) == bool(lost)
+    (fault,) = report.faults
     assert fault.never_decided is not None
     assert (fault.meanwhile.errors, fault.never_decided.count, fault.never_decided.of) == (2, lost, 1)

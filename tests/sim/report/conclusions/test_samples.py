@@ -144,7 +144,7 @@ def test_a_comparison_shows_the_bystanders_and_each_class_beside_a_new_crowd(tmp
 def test_the_table_of_requests_is_written_on_request_and_its_keys_tell_stories(tmp_path: Path) -> None:
     run = play(with_crowd(5) | {"time": {"duration_s": 3.5}}, tmp_path / "run")
     assert "--requests" in run.page
-    recarga("report", run.folder, "--requests")
+    assert "requests.csv" in recarga("report", run.folder, "--requests").out
     with (run.folder / "tables" / "requests.csv").open() as file:
         rows = {(row["kind"], row["class"] == "crowd"): row for row in csv.DictReader(file)}
     for row in (rows["read", False], rows["stop", False], rows["cancel", True]):
