@@ -159,20 +159,20 @@ def first_change_of_a_row_wins(
     scenario=("crash_at_commit_share",),
     settings={"virtual": {"crash_at_commit_share": 0.03}},
 )
-def batch_in_two_transactions(original: Callable[..., None], database: Database, batch: Batch) -> None:
+def batch_in_two_transactions(original: Callable[..., int], database: Database, batch: Batch) -> int:
     """The store writes a batch's events and idempotency keys in two transactions.
 
     After a crash between the transactions, the retry is refused although the first attempt took effect. Reported as
     ``refused-and-done``.
     """
     original(database, replace(batch, responses=[]))
-    original(database, type(batch)(responses=batch.responses))
+    return original(database, type(batch)(responses=batch.responses))
 
 
 @planted_bug("nodes.store.database:Database.append", "P4", budget_seeds=20)
-def batch_keeps_one_key(original: Callable[..., None], database: Database, batch: Batch) -> None:
+def batch_keeps_one_key(original: Callable[..., int], database: Database, batch: Batch) -> int:
     """The store writes only the last idempotency key of each batch. Reported as ``answer-lost``."""
-    original(database, replace(batch, responses=batch.responses[-1:]))
+    return original(database, replace(batch, responses=batch.responses[-1:]))
 
 
 def _never_stored(original: Callable[..., bool], cache: IdempotencyCache, key: str, now_ms: int) -> bool:

@@ -1,5 +1,7 @@
 """The catalogue: every bug can be planted in the nodes' present code, and says what it breaks."""
 
+from annotationlib import Format, get_annotations
+from collections.abc import Callable
 from dataclasses import fields
 from typing import get_args
 
@@ -24,6 +26,18 @@ def test_what_a_bug_replaces_exists_and_takes_the_same_arguments(bug: PlantedBug
     """Renaming a function that a bug replaces, or one of its parameters, must fail here and not during an exploration."""
     for change in bug.changes:
         find_target(change)
+
+
+def returned_type(function: Callable[..., object]) -> str:
+    return get_annotations(function, format=Format.STRING)["return"]
+
+
+@BUGS
+def test_a_bug_drops_no_result_of_the_function_that_it_replaces(bug: PlantedBug) -> None:
+    """A function that has gained a result would break its callers in another way than the bug intends."""
+    for change in bug.changes:
+        if returned_type(change.replacement) == "None":
+            assert returned_type(find_target(change).function).endswith("None")
 
 
 @BUGS
