@@ -144,6 +144,19 @@ def test_without_an_event_a_limit_on_bystanders_is_not_tested(tmp_path: Path) ->
     assert {limit.result for limit in report_of(run, tmp_path).slo} == {"not tested"}
 
 
+@pytest.mark.parametrize("limit", ["p99(bystanders) < 5 %", "p95(own.wait_s) < 5 %"])
+def test_a_limit_that_compares_unlike_things_fails_even_without_figures(limit: str, tmp_path: Path) -> None:
+    run = MadeRun(slo=[limit])
+    run.request(1)
+    verdict = report_of(run, tmp_path).slo[0]
+    assert (verdict.result, verdict.lacks_own_figure) == ("FAIL", False)
+
+
+def test_without_nodes_a_limit_on_bystanders_has_no_data(tmp_path: Path) -> None:
+    verdict = report_of(MadeRun(mode="model", slo=["p99(bystanders) < 1s"]), tmp_path).slo[0]
+    assert (verdict.result, verdict.lacks_own_figure) == ("NO DATA", False)
+
+
 def test_a_limit_on_bystanders_cannot_end_a_run() -> None:
     with pytest.raises(ValueError, match="of bystanders is known only when the run is over"):
         Limit(limit="p99(bystanders) < 1s", abort_after_s=1)
