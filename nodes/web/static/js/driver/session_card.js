@@ -106,6 +106,18 @@ function meteredText(session) {
   return `${last}. ${t("charge.implausible", { energy: energy(session.implausible_wh) })}`;
 }
 
+/**
+ * Return a session's reservation as the start left it, for a page that hasn't read the reservation yet.
+ *
+ * A reservation's version is the number of the point's last event that changed the reservation. The start is such an event,
+ * and a session's id is `POINT.sEPOCH-NUMBER` with the start's number (`nodes/domain/ids.py`). Any later change, such as an
+ * extension, has a higher number. The node then refuses the stop, and the driver is asked again.
+ */
+function reservationAtStart(session) {
+  const startNumber = Number(session.id.split("-").at(-1));
+  return { id: session.reservation_id, status: "ACTIVE", version: startNumber };
+}
+
 /** Return the form in which the driver reports a meter reading, and the button `stop`, which sends a typed reading too. */
 function useMeter(session, reservation) {
   const [typed, setTyped] = useState("");
@@ -124,11 +136,8 @@ function useMeter(session, reservation) {
     return flaw ?? requestOf(kind, { energy_wh: value });
   }
 
-  /** The reservation until it has been read: its version is that of the start, whose number ends the session's id. */
-  const asStarted = { id: session.reservation_id, status: "ACTIVE", version: Number(session.id.split("-").at(-1)) };
-
   /** Each reading changes a session, so a stop names the version of the session's reservation. */
-  function stopRequest(seen = reservation ?? asStarted) {
+  function stopRequest(seen = reservation ?? reservationAtStart(session)) {
     const request = typed.trim() === "" ? requestOf("stop") : withReading("stop");
     return typeof request === "string"
       ? request
