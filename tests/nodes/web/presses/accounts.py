@@ -196,7 +196,7 @@ def import_and_invite(scene: CompanyScene) -> Press:
         contacts = [scene.has(f"contacts/{scene.name}?node={node_id}", email=email) for node_id in scene.nodes]
         return [*contacts, email in scene.recipients]
 
-    partly = f"{PARTLY_IMPORTED}|The mail failed for"
+    partly = f"{PARTLY_IMPORTED}|The mail failed"
     return Press("operator/drivers", prepare, effects, is_keyed=False, requests=3, partly=partly)
 
 

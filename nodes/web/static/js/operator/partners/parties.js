@@ -78,8 +78,11 @@ export async function connectParty(node) {
   if (company.party) delete fields.party;
   const answer = await askForFields(t("party.connect"), t("party.hint"), fields, t("party.submit"), async (values) => {
     const path = ifVersion(`/v1/company${query({ node })}`, company.version);
-    // The next press names the new version, if the connection fails.
-    if (values.party) Object.assign(company, (await call("PUT", path, { body: { party: values.party } })).data);
+    if (values.party) {
+      // The id stays if the connection fails. So the operator is told, and the next press names the new version.
+      Object.assign(company, (await call("PUT", path, { body: { party: values.party } })).data);
+      toast(t("party.id_saved", { id: company.party }));
+    }
     const options = { body: connectionBody(values), timeoutMs: CONNECT_MS };
     return (await call("POST", pathOf(values.id, "/ocpi", node), options)).data;
   });
