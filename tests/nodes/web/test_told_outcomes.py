@@ -62,7 +62,7 @@ IS_QUIET = f"underWay === 0 && reading === 0 && !{IS_TRYING}"
 
 MAYBE = "Not confirmed\\."
 DENIAL = re.compile(
-    "had no effect|not carried out|nothing was (saved|changed)|not (been )?(saved|cancelled|started)|for 0 of|is taken|"
+    "had no effect|not carried out|nothing was (saved|changed|reserved)|not (been )?(saved|cancelled|started)|for 0 of|is taken|"
     "is registered already|"
     "does not (answer|respond)|is down|No connection|applies only at|Not yet confirmed by|is not complete|still stands",
     re.IGNORECASE,
@@ -130,6 +130,13 @@ def judge(wish: Press, page: Any, is_rivalled: bool) -> list[bool]:
     return effects
 
 
+def rounds_of(wish: Press, fault: str) -> int:
+    """Return how often a press is played: once for each of its requests that the fault can hit first."""
+    if fault in ("none", "changed before"):
+        return 1
+    return wish.requests - wish.unversioned_requests if fault == "overtaken" else wish.requests
+
+
 def drawn_cases() -> list[Any]:
     """Return each press with each fault. CI gets a few presses that share one network, each with one fault."""
     draw = random.Random(1)
@@ -152,7 +159,7 @@ def test_the_pages_last_word_about_a_press_is_true(
             with scene.cleanup:
                 wish = make(scene)
                 play(network, user, scene, wish, fault, passes)
-        if passes + 1 == wish.requests or fault in ("none", "changed before"):
+        if passes + 1 == rounds_of(wish, fault):
             break
 
 

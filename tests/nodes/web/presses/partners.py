@@ -143,6 +143,7 @@ def connect_first_party(scene: Scene) -> Press:
         COMPANY,
         is_keyed=False,
         requests=2,
+        unversioned_requests=1,
         partly="id is saved",
     )
 

@@ -116,6 +116,8 @@ class Press:
     """Whether a question or an edited form fixes what the user has seen. Otherwise the page shows the rival's change."""
     is_keyed: bool = True
     requests: int = 1
+    unversioned_requests: int = 0
+    """How many of the last requests go to a route that takes no version, so that the rival doesn't overtake them."""
     partly: str = "(?!)"
     """The pattern of what the page has to say if only some parts have come true."""
     role: str = "operator"
