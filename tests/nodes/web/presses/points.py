@@ -54,9 +54,10 @@ def create_point(scene: Scene) -> Press:
 
 
 def save_point(scene: Scene) -> Press:
+    """The form shows a rival's price, since the user edits only the name."""
     name = f"renamed {scene.name}"
     prepare = filling(lambda page: button(page, "Save"), new__name=name)
-    return about_point(scene, f"operator/points/{scene.far}", prepare, {"name": name})
+    return about_point(scene, f"operator/points/{scene.far}", prepare, {"name": name}, is_asked=False)
 
 
 def typing_price(scene: Scene, price: str) -> Callable[[Any], Any]:
