@@ -146,6 +146,7 @@ FURTHER_TESTS = {
     "nodes/api/middleware": _ACCESS_TESTS,
     "nodes/auth": _ACCESS_TESTS,
     "nodes/features/billing": [*_BILLING_TESTS, "nodes/features/partners/test_bills.py"],
+    "nodes/features/partners/books.py": ["nodes/features/ocpi/test_charges.py"],
     "nodes/clients/commands/statements.py": ["nodes/features/partners/test_commands.py"],
     "nodes/cluster/sender_guard.py": ["nodes/features/partners"],
     "nodes/cluster/lease.py": _LEASE_TESTS,

@@ -104,6 +104,7 @@ async def test_a_refused_cdr_is_credited_too_and_stays_disputed_until_the_operat
     await correct(quay, "server1.b1", energy_wh=1_000)
     assert (totals(quay.north.cdrs), await quay.owed(quay.north)) == ([-20, 10], 1_000)
     assert (await quay.state_of(quay.north))["refused_cdrs"] == 1
+    assert (await quay.http("DELETE", "/v1/statements/disputes/server1.b1?if_version=0")).status == 412
     assert (await quay.do("DELETE", "/v1/statements/disputes/server1.b1"))["dispute"] is None
     assert (await quay.state_of(quay.north))["refused_cdrs"] == 0
 

@@ -4,8 +4,8 @@ import pytest
 
 from nodes.domain.commands import Reserve
 from nodes.domain.partners.bills import PartnerBill
-from nodes.domain.partners.contract import Authorization
-from nodes.errors import PeerTimeout
+from nodes.domain.partners.contract import Authorization, Contract
+from nodes.errors import PeerTimeout, RecordChanged
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import Request
 from nodes.responses.problems import ABANDONED, error_response, problem
@@ -91,3 +91,48 @@ async def test_a_bill_moves_to_another_booking_and_is_disputed_if_that_hasnt_beg
 async def test_a_booking_that_was_given_up_authorizes_nothing(rig, response):
     await book(rig, response, is_given_up=True)
     assert (rig.sent, await rig.stored(Authorization)) == ([("Reserve", OWNER)], [])
+
+
+async def test_a_confirmation_sees_a_bill_that_is_not_on_disk_yet(rig):
+    await book(rig, LOST)
+    await rig.take(bill_of())
+    await rig.partners.books.replace_authorizations(rig.disk.all(Authorization))
+    assert await owed(rig) == []
+
+
+async def test_a_new_contract_is_on_disk_before_a_booking_is_settled_under_it(rig):
+    stored = []
+
+    def respond(_request, _node_id):
+        stored.extend(contract.driver_id for contract in rig.disk.all(Contract))
+        return NEVER_BOOKED
+
+    rig.replies["Reserve"] = respond
+    bia = Caller(Principal(Role.DRIVER, "bia", nodes=frozenset([HOME])), "token")
+    request = Request(POINT, Reserve("bia", START_MS, NOW_MS), "key", caller=bia, is_given_up=True)
+    await rig.partners.vouching.forward(request, OWNER, "bia", is_relayed=False)
+    assert stored == ["bia"]
+
+
+@pytest.mark.parametrize(
+    "response",
+    [
+        response_of(LOST.json() | {"id": BOOKED.id}, LOST.status),
+        response_of({"id": f"{POINT}.made-up"}, 201),
+        response_of({"id": BOOKED.id.replace(POINT, f"{OWNER}.elsewhere")}, 201),
+    ],
+    ids=["an error", "no reservation", "another point"],
+)
+async def test_only_a_success_with_a_reservation_at_the_point_confirms_a_booking(rig, response):
+    await book(rig, response)
+    [authorization] = await rig.stored(Authorization)
+    assert authorization.id != response.json()["id"]
+
+
+async def test_a_dispute_changes_only_the_version_that_the_operator_has_seen(rig):
+    await book(rig, CONFIRMED)
+    await rig.take(bill_of())
+    await rig.partners.books.dispute(bill_of().id, "too dear", seen_version=0)
+    with pytest.raises(RecordChanged):
+        await rig.partners.books.dispute(bill_of().id, None, seen_version=0)
+    assert await owed(rig) == []

@@ -158,6 +158,13 @@ async def test_a_request_is_abandoned_only_under_all_contracts_of_the_company(ri
     assert (await rig.partners.vouching.forward(request, OWNER, name, is_relayed=False)).status == status
 
 
+async def test_a_late_request_that_was_abandoned_is_not_tried_under_another_contract(rig):
+    abandoned = problem(ABANDONED, "given up")
+    rig.replies["Cancel"] = lambda _, node_id: abandoned if node_id == SIBLING else response_of({"id": BOOKED.id})
+    request = Request(POINT, Cancel(BOOKED.id, "ana"), "k", caller=caller(SIBLING, HOME, name="ana"))
+    assert (await rig.partners.vouching.forward(request, OWNER, "ana", is_relayed=False)).status == ABANDONED.status
+
+
 async def test_a_booking_is_vouched_for_on_disk_before_the_partner_hears_of_it(rig):
     rig.replies["Reserve"] = lambda *_: CONFIRMED if rig.disk.all(Authorization) else DOWN
     assert (await forward(rig, RESERVE)).status == 201
