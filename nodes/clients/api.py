@@ -319,8 +319,7 @@ class Network:
         ``seen`` are the stops' reservations as the user saw them. A stop that has changed since then is kept. Raises
         ``Refused`` if no stop can be cancelled.
         """
-        # A stop that is still pending gets a new version when its owner learns of the trip's confirmation.
-        versions = [f"{stop.id}:{stop.version}" for stop in seen if stop.status == "RESERVED"]
+        versions = [f"{stop.id}:{_seen_version(stop)}" for stop in seen if stop.status in ("RESERVED", "PENDING")]
         query = {"driver_id": driver_id, "if_stop": versions}
         reply = await self.client.ask("DELETE", f"/v1/trips/{trip_id}", key=key or new_key(), query=query)
         trip = await self._wait_for(reply, lambda polled: not polled.stops_with("PENDING"))
@@ -470,3 +469,12 @@ async def look_up(get: Callable[[str], Awaitable[Identified]], ids: Iterable[str
     results = await asyncio.gather(*(get_one(identifier) for identifier in dict.fromkeys(ids)))
     items = [result for result in results if isinstance(result, Identified)]
     return ListResult(items, [result for result in results if isinstance(result, ClientError)])
+
+
+def _seen_version(stop: Reservation) -> int:
+    """Return the version that a trip's cancellation names for a stop; 0 stands for the planned window.
+
+    A stop that only its coordinator has shown has no version. A pending stop gets a new version when its owner learns of
+    the trip's confirmation.
+    """
+    return 0 if stop.status == "PENDING" else stop.raw.get("version", 0)

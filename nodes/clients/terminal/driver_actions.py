@@ -198,7 +198,9 @@ class DriverActions(Actions):
         answer = await self.choose(question, *answers)
         driver_id = self._state.driver_id or None
         if answer == "trip" and reservation.trip_id is not None:
-            result = await self._network.cancel_trip(reservation.trip_id, driver_id, seen=stops)
+            planned = (await self._network.trip(reservation.trip_id)).stops  # has the stops of owners that are down
+            seen = {stop.id: stop for stop in (*planned, *stops)}
+            result = await self._network.cancel_trip(reservation.trip_id, driver_id, seen=seen.values())
             text = cancellation_text(result, self._localizer, now_ms())
             self._app.show_message(text, is_error=bool(result.kept or result.pending))
         elif answer == "yes":

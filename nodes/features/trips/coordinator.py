@@ -35,6 +35,7 @@ from nodes.domain.trips.trip import (
 )
 from nodes.errors import DeadlineExceeded, Draining, NodeBusy
 from nodes.features.trips.preparation import Candidates, Failure, Locate, Preparation
+from nodes.features.trips.replies import PresentStop, read_reply
 from nodes.features.trips.responses import aborted_response, refused_response, slug_of, trip_response
 from nodes.features.trips.timing import Part, TripTiming
 from nodes.features.trips.trip_store import ActiveTrip, Outcome, TripStore
@@ -73,6 +74,8 @@ _PARTNER_SHARE = 0.25
 _RESTARTED = "its coordinator restarted before it was decided"
 _OUTCOMES = {200: CancelOutcome.CANCELED, 412: CancelOutcome.CHANGED}
 """A stop's outcome, by the status of its owner's response to the cancellation. After any other status, the stop is kept."""
+_AS_PLANNED = 0
+"""The version that a client names for a stop which it knows only as the trip shows it. No reservation has this version."""
 _RESPONSE_MS = 5_000
 """Time limit of one request to an owner. No driver waits for the request, and a retry costs as much as waiting."""
 
@@ -415,11 +418,25 @@ class Coordinator:
         driver_id = None if is_partners else active.trip.driver_id
         cancel = Cancel(stop.reservation_id, driver_id, by_operator=bool(active.trip.by_operator))
         seen_version = active.trip.seen_versions[at] if active.trip.seen_versions else None
+        if seen_version == _AS_PLANNED:
+            seen_version = await self._version_if_unmoved(active, stop)
+            key += f".{seen_version}"  # after a restart the version may be another, and a key is for one request
         request = Request(stop.point_id, cancel, key, if_version=seen_version)
         response = await self._delivery.send(request, active.timing)
         assert response is not None, "the attempts have no limit"
         active.answered[at] = _OUTCOMES.get(response.status, CancelOutcome.KEPT)
         return active.answered[at]
+
+    async def _version_if_unmoved(self, active: ActiveTrip, stop: HeldStop) -> int:
+        """Return the version of a stop that still has its planned window, and otherwise a version that no stop has."""
+        # Repeating the commit changes nothing, and is the only way in which a coordinator may read a partner's stop.
+        commit = Request(stop.point_id, CommitStop(stop.reservation_id, active.trip.id))
+        response = await self._delivery.send(commit, active.timing)
+        assert response is not None, "the attempts have no limit"
+        present = read_reply(response, PresentStop)
+        if present is None or (present.start_ms, present.end_ms) != (stop.start_ms, stop.end_ms):
+            return _AS_PLANNED
+        return present.version
 
     async def _outcome(self, active: ActiveTrip, outcome: Outcome, deadline_s: float) -> Response:
         """Return the result of a trip, or a 202 response if the deadline passes first."""

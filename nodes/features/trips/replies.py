@@ -42,6 +42,14 @@ class StopStatus(_Reply):
     known: Known
 
 
+class PresentStop(_Reply):
+    """An owner's reply to ``CommitStop``: the stop as it is now."""
+
+    start_ms: _Millis
+    end_ms: _Millis
+    version: _Count
+
+
 class _Prepared(_Reply):
     id: str
     point_id: str

@@ -135,6 +135,7 @@ def trips_router(handler: RequestHandler) -> APIRouter:
 
         The coordinator stores the request, and asks each owner until it responds. Each stop's `cancellation` shows the
         outcome. A trip's `version` doesn't cover its stops: to spare a stop that has changed, name its version in `if_stop`.
+        For a stop whose owner you could not ask, name the version 0: the stop is then spared unless it has its planned window.
         """
         named = (text.partition(":") for text in if_stop)
         stop_versions = tuple((stop_id, int(version)) for stop_id, _, version in named)

@@ -254,7 +254,10 @@ async def test_a_blocked_driver_does_not_hide_the_outcome_from_an_operator(net: 
 
 
 @pytest.mark.slow
-async def test_a_cancellation_shows_what_waits_for_a_node_and_survives_a_restart(tmp_path: Path) -> None:
+@pytest.mark.parametrize("knows_versions", [True, False])
+async def test_a_cancellation_shows_what_waits_for_a_node_and_survives_a_restart(
+    tmp_path: Path, knows_versions: bool
+) -> None:
     async with companies(tmp_path) as net:
 
         def ana():
@@ -273,7 +276,7 @@ async def test_a_cancellation_shows_what_waits_for_a_node_and_survives_a_restart
         items = [{"id": held["id"], "version": held["version"]} for held in singles]
         several = await ok(ana().send("POST", "/v1/cancellations", {"items": items}, Idempotency_Key="several"))
         assert ([item["status"] for item in several["items"]], several["missing"]) == ([503, 200], ["server2"])
-        query = "&".join(f"if_stop={stop['id']}:{stop['version']}" for stop in stops)
+        query = "&".join(f"if_stop={stop['id']}:{stop['version'] if knows_versions else 0}" for stop in stops)
         await ok(ana().send("DELETE", f"/v1/trips/{trip['id']}?{query}", Recarga_Timeout_Ms="1000"), 202)
         assert (await outcomes())[1:] == ["PENDING", "PENDING"]
 

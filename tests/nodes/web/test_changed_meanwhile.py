@@ -213,6 +213,30 @@ def test_a_stop_is_moved_onto_another_stop_only_after_a_question(url: str, user:
     page.get_by_text(re.compile("The point is yours: .*08:30")).wait_for()
 
 
+def test_a_stop_that_only_its_coordinator_has_shown_is_kept_if_it_has_moved(tmp_path: Path, user: BrowserUser) -> None:
+    with ExitStack() as stack:
+        near = node(tmp_path, "server1", {"gate": "Gate"})
+        stack.callback(near.stop)
+        start_far = partial(
+            node, tmp_path, "server2", {"yard": "Yard"}, "--peer", f"server1={near.url}", port=free_port()
+        )
+        far = start_far()
+        stack.callback(far.stop)
+        wait_until(lambda: ask(f"{near.url}/v1/points/server2.yard").status == 200)
+        moved = f"reservations/{book_trip(near.url, 'Tilda', 2, 'server2.yard')['stops'][1]['id']}"
+        wait_until(lambda: ask(f"{near.url}/v1/{moved}").json["status"] == "RESERVED")
+        change(near.url, "PATCH", moved, window(2, 12))
+        far.stop()
+        page = user.open(near.url, "/ui/#/mine", driver="Tilda", expects=lambda text: "503" in text)
+        page.locator(".stop-line", has_text="Yard").get_by_text("10:00").first.wait_for()
+        press(page, "Cancel trip")
+        press(page, "Cancel trip")
+        page.get_by_text("Yard: Still to be cancelled").wait_for()
+        stack.callback(start_far().stop)
+        page.locator(".stop-line", has_text="Yard").get_by_text("Not cancelled").wait_for()
+        assert held(near.url, "Tilda") == [("server2.yard", time_ms(2, 12))]
+
+
 def test_a_trip_is_cancelled_while_the_owner_of_a_stop_is_down(tmp_path: Path, user: BrowserUser) -> None:
     with ExitStack() as stack:
         near = node(tmp_path, "server1", {"gate": "Gate"})

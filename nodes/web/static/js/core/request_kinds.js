@@ -101,8 +101,10 @@ export function cancellationOfSeveral(bookings, isOperators) {
 
 /** Return the request that cancels those stops of a trip that haven't changed since they were read. */
 export function cancellationOfTrip({ id, version, stops }) {
-  // A stop that is still pending gets a new version when its owner learns of the trip's confirmation.
-  const seen = stops.filter((stop) => stop.version && stop.status === "RESERVED");
-  const conditions = seen.map((stop) => `&if_stop=${stop.id}:${stop.version}`);
+  // The version 0 stands for the planned window. A stop that only its coordinator has shown has no version, and a pending
+  // stop gets a new version when its owner learns of the trip's confirmation.
+  const seenVersion = (stop) => (stop.status === "PENDING" ? 0 : (stop.version ?? 0));
+  const open = stops.filter((stop) => ["RESERVED", "PENDING"].includes(stop.status));
+  const conditions = open.map((stop) => `&if_stop=${stop.id}:${seenVersion(stop)}`);
   return { kind: "cancel_trip", method: "DELETE", path: ifVersion(`/v1/trips/${id}`, version) + conditions.join("") };
 }
