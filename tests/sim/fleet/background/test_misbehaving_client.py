@@ -28,7 +28,7 @@ NOT_VARIED = {
     "the drivers of explorations name the versions of their stops": "CancelTrip.stop_versions",
     "the dispatcher sets them for operators": "Reserve.by_operator ReserveNow.by_operator Cancel.by_operator "
     "MoveReservation.by_operator Stop.by_operator PlanTrip.by_operator CancelTrip.by_operator",
-    "only operators may set it": "Cancel.ignores_deadline",
+    "only operators may set them": "Cancel.ignores_deadline Cancel.is_moved",
     "only a trip's coordinator sets it": "Cancel.coordinator",
     "the previous page gives it": "ReadBookings.before",
     "the audit has no model of a filtered list": "ReadBookings.point_id ReadBookings.is_active",
