@@ -89,6 +89,9 @@ def run(options: Options) -> Result:
 def _recarga(load: _Load) -> list[str]:
     command = [sys.executable, "-m", "sim", "run", str(_SCRIPTS / "vehicles.yaml"), "--target", load.url]
     command += ["--set", f"time.duration_s={load.seconds}", "--set", f"fleet.vehicles={_VEHICLES_PER_S * load.seconds}"]
+    command += [
+        "--live-nodes"
+    ]  # the other generators' reservations make the benchmark's own node look like one in real use
     return [*command, "--set", f"client.connections_max={load.connections}", "--out", load.folder]
 
 

@@ -45,7 +45,8 @@ _ONE_SITE = "reservations, several sites, what drivers do when refused; its time
 _SCIENTIFIC = ("numpy==2.4.6", "pandas==3.1.2", "matplotlib==3.11.2", "scikit-learn==1.9.1")
 SIMULATORS = (
     Simulator("ELVIS", "elvis", ("py-elvis==0.2.1", *_SCIENTIFIC, "networkx==3.6.1", "pyyaml==6.0.5"), _ONE_SITE),
-    Simulator("ACN-Sim", "acn_sim", ("acnportal==0.3.3", *_SCIENTIFIC), _ONE_SITE),
+    # acnportal imports pkg_resources, which later releases of setuptools lack.
+    Simulator("ACN-Sim", "acn_sim", ("acnportal==0.3.3", *_SCIENTIFIC, "setuptools==80.9.0"), _ONE_SITE),
     Simulator("Ciw", "ciw", ("ciw==3.2.7", "numpy==2.4.6", "networkx==3.6.1"), "energy, prices, reservations"),
 )
 _DEMANDS = (
