@@ -122,7 +122,10 @@ _NO_WAITS = "not tested: with virtual.cpu: none, no request waits for another re
 _HOLE = "the record of versions has a hole, so the figure is incomplete"
 NEVER = "it never pays back"
 _TYPO_LETTERS_MAX = 3
-"""``trys`` is a misspelling of ``tries``, whereas ``search_errors`` is none of ``search_s``."""
+"""Maximum number of letters that only one of two names has, if one name counts as a misspelling of the other.
+
+``trys`` is a misspelling of ``tries``, whereas ``search_errors`` is no misspelling of ``search_s``.
+"""
 _DECISIONS = ("goodput", "accepted", "refused")
 """Counts that are a throughput if a limit names nothing else. Beside ``offered``, they form a share."""
 _SENT = ("offered", "retried")
