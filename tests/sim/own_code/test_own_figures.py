@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 import recarga as api
+from sim.measure.own_figures import statistic
 from sim.scenario.limits.parser import parse_limit
 from tests.sim.cli.commands import command, recarga
 from tests.sim.report.conclusions.reader import page_text
@@ -129,3 +130,7 @@ def test_a_wrong_limit_says_what_to_write(limit: str, words: str) -> None:
 def test_the_end_of_a_name_gives_its_unit() -> None:
     assert parse_limit("p95(own.search_s) < 2min") == parse_limit("p95(own.search_s) < 120")
     assert parse_limit("p95(own.tries) < 2min").mismatch
+
+
+def test_count_is_the_number_of_values_and_exists_without_any() -> None:
+    assert (statistic("count", [2.5, 4]), statistic("count", [])) == (2, 0)
